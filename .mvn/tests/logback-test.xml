@@ -11,10 +11,10 @@
   <logger name="io.selvedge.actors.behavior.EntityBehavior" level="OFF"/>
   <logger name="io.selvedge.intent.directory" level="OFF"/>
   <logger name="io.selvedge.intent.manifest" level="OFF"/>
-  <logger name="io.selvedge.node.reconcile.Reconciler" level="OFF"/>
+  <logger name="io.selvedge.node.reconcile.HostNetworkReconciler" level="OFF"/>
   <logger name="io.selvedge.socket" level="OFF"/>
   <logger name="io.fabric8" level="OFF"/>
-  <logger name="io.selvedge.api.AuthorityApi" level="OFF"/>
+  <logger name="io.selvedge.api.AuthorityHttpsServer" level="OFF"/>
   <logger name="akka.io.TcpListener" level="OFF"/>
   <logger name="akka.management.cluster.bootstrap.internal" level="OFF"/>
   <logger name="akka.projection" level="OFF"/>

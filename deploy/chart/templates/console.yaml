@@ -23,7 +23,7 @@ spec:
         image: {{ include "selvedge.cloudImage" . | quote }}
         imagePullPolicy: IfNotPresent
         command: [/usr/lib/selvedge/java/bin/java, -Xmx16m, -XX:+UseSerialGC, -XX:TieredStopAtLevel=1, -XX:-UsePerfData,
-          -cp, /usr/lib/selvedge/dist/cloud.jar, io.selvedge.console.ConsoleRelay, /sockets]
+          -cp, /usr/lib/selvedge/dist/cloud.jar, io.selvedge.console.ConsoleSocketProxy, /sockets]
         resources: { requests: { cpu: 5m, memory: 48Mi }, limits: { memory: 128Mi } }
         securityContext: # root, which owns the sockets
           { runAsUser: 0, runAsGroup: 0, readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: [ALL] },

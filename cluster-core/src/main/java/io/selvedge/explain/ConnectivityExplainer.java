@@ -7,8 +7,8 @@ import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.PathHealth;
@@ -18,12 +18,12 @@ import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -38,14 +38,14 @@ public final class ConnectivityExplainer {
   private final ConnectivityExplainerInputs context;
   private final TrustedPayload<NodeGrant> here;
   private final TrustedPayload<NodeGrant> there;
-  private final @Nullable PeerPlan peer;
-  private final @Nullable PeerPlan connector;
+  private final @Nullable PeerTunnelPlan peer;
+  private final @Nullable PeerTunnelPlan connector;
   private final List<CheckResult> links = new ArrayList<>();
 
   private ConnectivityExplainer(
       ConnectivityExplainerInputs context,
       TrustedPayload<NodeGrant> here,
-      Subject target,
+      RecordSubjectId target,
       TrustedPayload<NodeGrant> there) {
     this.context = context;
     this.here = here;
@@ -109,7 +109,8 @@ public final class ConnectivityExplainer {
    * Returns the grant and Community checks for two nodes, which can be evaluated from records
    * without querying either node. The view must contain the grants of both nodes.
    */
-  public static List<CheckResult> checkRecords(View view, Subject from, Subject to) {
+  public static List<CheckResult> checkRecords(
+      TrustedFabricView view, RecordSubjectId from, RecordSubjectId to) {
     var here = Objects.requireNonNull(view.grant(from));
     var there = Objects.requireNonNull(view.grant(to));
     var grantCheck = grantCheck(here, there);
@@ -144,12 +145,12 @@ public final class ConnectivityExplainer {
         List.of(new CheckResult(Requirement.GRANT, CheckOutcome.FAILED, message, List.of(), fix)));
   }
 
-  private static boolean isStandby(ConnectivityExplainerInputs context, PeerPlan connector) {
+  private static boolean isStandby(ConnectivityExplainerInputs context, PeerTunnelPlan connector) {
     var path = context.paths().get(connector.name());
     return path != null && path.details().standby();
   }
 
-  private static boolean isConnector(ConnectivityExplainerInputs context, Subject node) {
+  private static boolean isConnector(ConnectivityExplainerInputs context, RecordSubjectId node) {
     var grant = context.view().nodeGrant(node);
     return grant != null && grant.isConnector();
   }
@@ -159,7 +160,7 @@ public final class ConnectivityExplainer {
    *
    * @param target a node's name, subject or fabric address, or the address of a pod on the node
    */
-  public static @Nullable Subject find(View view, String target) {
+  public static @Nullable RecordSubjectId find(TrustedFabricView view, String target) {
     var address = address(target);
     for (var grant : view.grants().entrySet()) {
       var payload = grant.getValue().payload();
@@ -195,14 +196,14 @@ public final class ConnectivityExplainer {
           Requirement.FILTER,
           FailureStage.FIREWALL,
           "filter",
-          new PlanReason(
+          new PlanEntryExplanation(
               "no local firewall drops the probes",
               allowed == null ? List.of() : allowed.records()));
       step(
           Requirement.ROUTE,
           FailureStage.ROUTE,
           "routes",
-          new PlanReason(routes(), nextHop().reason().records()));
+          new PlanEntryExplanation(routes(), nextHop().reason().records()));
       checkProbes();
     }
     return new ConnectivityExplanation(name(here), name(there), links);
@@ -229,7 +230,7 @@ public final class ConnectivityExplainer {
    * Returns the reason why traffic between the pods of the two nodes is allowed, or null if it is
    * not allowed.
    */
-  private @Nullable PlanReason allowReason() {
+  private @Nullable PlanEntryExplanation allowReason() {
     for (var from : here.payload().podCidrs()) {
       for (var to : there.payload().podCidrs()) {
         if (from.hasFamilyOf(to)) {
@@ -244,7 +245,7 @@ public final class ConnectivityExplainer {
     return settings != null
             && settings.payload().cloud().usesForeignCni(here.payload())
             && !here.payload().isIsolatedFrom(there.payload())
-        ? new PlanReason("cloud access is allowed by default", List.of(settings.record()))
+        ? new PlanEntryExplanation("cloud access is allowed by default", List.of(settings.record()))
         : null;
   }
 
@@ -332,7 +333,7 @@ public final class ConnectivityExplainer {
                     .get(nextHop.daemon() == IkeDaemon.RELAY ? "ipsec" : "ipsec-direct"));
     if (path != null && path.state() == PeerPath.State.UP) {
       var description =
-          "IKE SA %s with %s".formatted(Texts.join(", ", path.ikeIds()), nextHop.name());
+          "IKE SA %s with %s".formatted(TextFormatting.join(", ", path.ikeIds()), nextHop.name());
       if (fault == null) {
         addPassed(Requirement.IKE, description, records);
       } else {
@@ -350,7 +351,7 @@ public final class ConnectivityExplainer {
   }
 
   /** Returns the peer whose tunnel the traffic uses: the target itself or a relay. */
-  private PeerPlan nextHop() {
+  private PeerTunnelPlan nextHop() {
     var planned = Objects.requireNonNull(peer);
     var path = context.paths().get(planned.name());
     boolean relayed = path == null ? planned.connection() == null : path.type() == PathType.RELAY;
@@ -362,7 +363,7 @@ public final class ConnectivityExplainer {
   }
 
   /** Returns the end-to-end tunnel that the traffic uses, or null. */
-  private @Nullable PeerPlan endToEnd() {
+  private @Nullable PeerTunnelPlan endToEnd() {
     var planned = Objects.requireNonNull(peer);
     return nextHop().equals(planned) ? null : planned.relayed().endToEnd();
   }
@@ -370,7 +371,7 @@ public final class ConnectivityExplainer {
   private String routes() {
     var by = context.plan().cloud().connectorAddresses();
     if (!by.isEmpty()) {
-      return "follows the cloud CNI's route to " + Texts.join(", ", by);
+      return "follows the cloud CNI's route to " + TextFormatting.join(", ", by);
     }
     var nextHop = nextHop();
     if (context.plan().isForwarding() && !nextHop.peer().equals(subject())) {
@@ -394,7 +395,7 @@ public final class ConnectivityExplainer {
    * peer is not healthy.
    */
   private void step(
-      Requirement link, FailureStage step, String component, PlanReason healthyReason) {
+      Requirement link, FailureStage step, String component, PlanEntryExplanation healthyReason) {
     var fault = fault();
     var own = context.faults().get(component);
     if (fault != null && fault.step() == step) {
@@ -456,12 +457,12 @@ public final class ConnectivityExplainer {
     return peer == null ? null : context.health().get(peer.name());
   }
 
-  private Subject subject() {
+  private RecordSubjectId subject() {
     return Objects.requireNonNull(context.view().nodeAt(there.payload().fabricAddress()));
   }
 
   private String age(long since) {
-    return Texts.age(Math.max(0, context.millis() - since) / 1000);
+    return TextFormatting.age(Math.max(0, context.millis() - since) / 1000);
   }
 
   private static String name(TrustedPayload<NodeGrant> grant) {
@@ -470,7 +471,7 @@ public final class ConnectivityExplainer {
 
   private static String pods(TrustedPayload<NodeGrant> grant) {
     var cidrs = grant.payload().podCidrs();
-    return cidrs.isEmpty() ? "no pods" : "pods in " + Texts.join(", ", cidrs);
+    return cidrs.isEmpty() ? "no pods" : "pods in " + TextFormatting.join(", ", cidrs);
   }
 
   private void addPassed(Requirement link, String message, List<String> records) {

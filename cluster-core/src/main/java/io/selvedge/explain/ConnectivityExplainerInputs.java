@@ -4,8 +4,8 @@ package io.selvedge.explain;
 
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.SortedMap;
 
 /**
@@ -19,8 +19,8 @@ import java.util.SortedMap;
  *     and {@code health} use
  */
 public record ConnectivityExplainerInputs(
-    View view,
-    Plan plan,
+    TrustedFabricView view,
+    NodeNetworkPlan plan,
     SortedMap<String, PeerPath> paths,
     SortedMap<String, PeerHealth> health,
     SortedMap<String, String> faults,

@@ -3,10 +3,10 @@
 package io.selvedge.explain;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Texts;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -34,7 +34,7 @@ public final class CrossClusterAddressResolver {
    * @throws IllegalArgumentException if pods of several clusters have the address, if the named
    *     cluster reaches no pod at it, or if only other clusters reach a local pod at it
    */
-  public static @Nullable IpAddress resolve(View view, String text) {
+  public static @Nullable IpAddress resolve(TrustedFabricView view, String text) {
     var set = view.clusterSet();
     if (isQualified(text)) {
       var parts = text.split("@", 2);
@@ -59,12 +59,14 @@ public final class CrossClusterAddressResolver {
       throw new IllegalArgumentException(
           "%s has different meanings in the clusters %s: add the cluster, as in %1$s@%3$s"
               .formatted(
-                  address, Texts.first(meanings.values(), 5), meanings.firstEntry().getValue()));
+                  address,
+                  TextFormatting.first(meanings.values(), 5),
+                  meanings.firstEntry().getValue()));
     }
     return meanings.isEmpty() ? address : meanings.firstKey();
   }
 
-  private static IpAddress qualified(ClusterSetView set, IpAddress address, String name) {
+  private static IpAddress qualified(TrustedClusterSetView set, IpAddress address, String name) {
     var cluster = set.clusters().get(name);
     if (cluster == null) {
       throw new IllegalArgumentException(
@@ -82,7 +84,7 @@ public final class CrossClusterAddressResolver {
   }
 
   /** Rejects the exposed address of a local pod, which the pods of this cluster cannot reach. */
-  private static void rejectOwnExposed(ClusterSetView set, IpAddress address) {
+  private static void rejectOwnExposed(TrustedClusterSetView set, IpAddress address) {
     var own = set.own();
     var local = set.translation().toLocal(address);
     if (own != null
@@ -97,7 +99,7 @@ public final class CrossClusterAddressResolver {
 
   /** Returns this cluster's address for the pod that a cluster reaches at an address. */
   private static Optional<IpAddress> meaningIn(
-      ClusterSetView set, TrustedMemberCluster cluster, IpAddress address) {
+      TrustedClusterSetView set, TrustedMemberCluster cluster, IpAddress address) {
     var exposed = cluster.admission().translation().toExposed(address);
     return set.clusters().values().stream()
             .anyMatch(each -> each.published().permits(exposed.asCidr()))

@@ -5,12 +5,12 @@ package io.selvedge.explain;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.model.CloudToEdgeAccess;
-import io.selvedge.model.NodeSelection;
+import io.selvedge.model.CloudToEdgeAccessSettings;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -28,7 +28,8 @@ public final class DeniedTrafficExplainer {
    * Returns the failed Community check for two nodes, or empty if traffic between their pods is
    * allowed. The view must contain both grants, as the view of a cloud node does.
    */
-  public static Optional<CheckResult> of(View view, Subject one, Subject other) {
+  public static Optional<CheckResult> of(
+      TrustedFabricView view, RecordSubjectId one, RecordSubjectId other) {
     var here = grant(view, one).payload();
     var there = grant(view, other).payload();
     return here.isIsolatedFrom(there)
@@ -40,7 +41,8 @@ public final class DeniedTrafficExplainer {
   }
 
   /** Builds the failed Community check for two nodes between which no rule allows pod traffic. */
-  static CheckResult failedCheck(View view, Subject one, Subject other) {
+  static CheckResult failedCheck(
+      TrustedFabricView view, RecordSubjectId one, RecordSubjectId other) {
     var here = grant(view, one);
     var there = grant(view, other);
     if (here.payload().isIsolatedFrom(there.payload())) {
@@ -50,7 +52,7 @@ public final class DeniedTrafficExplainer {
           CheckOutcome.FAILED,
           edge.payload().name() + " does not allow traffic with pods in the cloud",
           List.of(edge.record()),
-          "remove the label %s from that Node".formatted(CloudToEdgeAccess.LABEL));
+          "remove the label %s from that Node".formatted(CloudToEdgeAccessSettings.LABEL));
     }
     var shared = new TreeSet<String>();
     view.communities()
@@ -90,7 +92,7 @@ public final class DeniedTrafficExplainer {
             .orElse("");
     if (first.contains("=")) {
       return "put both nodes in the same Community: give %s the labels by which Community %s selects %s; 'selvedge describe community %2$s' on a cloud node shows them"
-          .formatted(joining.name(), NodeSelection.declaredName(first), member.name());
+          .formatted(joining.name(), CommunityNodeSelector.declaredName(first), member.name());
     }
     return first.isEmpty()
         ? ("put both nodes in the same Community: write a Community manifest with the members %s.%s"
@@ -101,7 +103,7 @@ public final class DeniedTrafficExplainer {
             .formatted(first, cluster, joining.name());
   }
 
-  private static TrustedPayload<NodeGrant> grant(View view, Subject node) {
+  private static TrustedPayload<NodeGrant> grant(TrustedFabricView view, RecordSubjectId node) {
     return Objects.requireNonNull(view.grant(node));
   }
 

@@ -3,8 +3,8 @@
 package io.selvedge.explain;
 
 import io.selvedge.model.Digests;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -21,7 +21,7 @@ public final class NodeConfigDigest {
    * Returns the digest of the settings, grants and Communities that affect the node in the given
    * view, as 16 hex digits.
    */
-  public static String of(View view, Subject node) {
+  public static String of(TrustedFabricView view, RecordSubjectId node) {
     var records = new TreeSet<String>();
     var settings = view.settings();
     if (settings != null) {
@@ -44,7 +44,7 @@ public final class NodeConfigDigest {
     return Digests.shortHex(String.join("\n", records));
   }
 
-  private static void addGrant(Set<String> records, View view, Subject node) {
+  private static void addGrant(Set<String> records, TrustedFabricView view, RecordSubjectId node) {
     var grant = view.grant(node);
     if (grant != null) {
       records.add(grant.record());

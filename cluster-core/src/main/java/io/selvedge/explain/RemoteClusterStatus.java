@@ -3,12 +3,12 @@
 package io.selvedge.explain;
 
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes.Route;
 import io.selvedge.model.RemoteClusterRoutes.State;
-import io.selvedge.model.Subject;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -53,7 +53,7 @@ public record RemoteClusterStatus(
    * @param paths the node's current path to each cluster, by name
    */
   public static SortedMap<String, RemoteClusterStatus> ofNode(
-      View view, Subject self, Map<String, RemoteClusterPath> paths) {
+      TrustedFabricView view, RecordSubjectId self, Map<String, RemoteClusterPath> paths) {
     var set = view.clusterSet();
     var settings = view.fabricSettings();
     var own = view.nodeGrant(self);
@@ -83,7 +83,7 @@ public record RemoteClusterStatus(
    * set, with the best route that a connector reports.
    */
   public static SortedMap<String, RemoteClusterStatus> ofFabric(
-      View view, Subject self, Map<String, RemoteClusterPath> paths) {
+      TrustedFabricView view, RecordSubjectId self, Map<String, RemoteClusterPath> paths) {
     var all = ofNode(view, self, paths);
     var own = view.nodeGrant(self);
     if (own != null && !own.isEdge()) {
@@ -94,7 +94,7 @@ public record RemoteClusterStatus(
     return all;
   }
 
-  private static RemoteClusterStatus reported(View view, String name) {
+  private static RemoteClusterStatus reported(TrustedFabricView view, String name) {
     var settings = view.fabricSettings();
     if (settings == null || !view.clusterSet().arePeers(view.clusterSet().self(), name)) {
       return new RemoteClusterStatus(name, Membership.JOINED, null, null, null);
@@ -114,13 +114,13 @@ public record RemoteClusterStatus(
         name, Membership.JOINED, best, null, best.state() == State.DOWN ? problem : null);
   }
 
-  /** Describes an entry of {@link ClusterSetView#problems}, and adds its fix. */
-  static RemoteClusterStatus untrusted(ClusterSetView set, String name, Problem problem) {
+  /** Describes an entry of {@link TrustedClusterSetView#problems}, and adds its fix. */
+  static RemoteClusterStatus untrusted(TrustedClusterSetView set, String name, Problem problem) {
     boolean own = name.equals(set.self());
     var membership =
-        !own && problem.equals(ClusterSetView.LEFT)
+        !own && problem.equals(TrustedClusterSetView.LEFT)
             ? Membership.LEFT
-            : !own && problem.equals(ClusterSetView.REMOVED)
+            : !own && problem.equals(TrustedClusterSetView.REMOVED)
                 ? Membership.REMOVED
                 : Membership.REJECTED;
     String fix;

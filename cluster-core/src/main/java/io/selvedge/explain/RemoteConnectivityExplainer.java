@@ -6,16 +6,16 @@ import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.RemoteClusterEdgePath;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteEdgePath;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -27,14 +27,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Diagnoses connectivity from a node of this cluster to pods in another cluster. */
 public final class RemoteConnectivityExplainer {
-  private final ClusterSetView set;
+  private final TrustedClusterSetView set;
   private final NodeGrant node;
   private final String member;
-  private final RemoteClusterTarget target;
+  private final RemoteClusterDestination target;
   private final List<CheckResult> links = new ArrayList<>();
   private List<String> records = List.of();
 
-  private RemoteConnectivityExplainer(View view, Subject from, RemoteClusterTarget target) {
+  private RemoteConnectivityExplainer(
+      TrustedFabricView view, RecordSubjectId from, RemoteClusterDestination target) {
     this.set = view.clusterSet();
     this.node = Objects.requireNonNull(view.nodeGrant(from));
     this.member = node.isEdge() ? node.name() : ClusterSetAdmission.CLOUD_MEMBER;
@@ -46,7 +47,7 @@ public final class RemoteConnectivityExplainer {
    * grant of the source node.
    */
   public static List<CheckResult> checkRecords(
-      View view, Subject from, RemoteClusterTarget target) {
+      TrustedFabricView view, RecordSubjectId from, RemoteClusterDestination target) {
     var explainer = new RemoteConnectivityExplainer(view, from, target);
     explainer.checkRecords();
     return List.copyOf(explainer.links);
@@ -60,7 +61,7 @@ public final class RemoteConnectivityExplainer {
   public static ConnectivityExplanation explain(
       ConnectivityExplainerInputs context,
       Map<String, RemoteClusterPath> clusters,
-      RemoteClusterTarget target) {
+      RemoteClusterDestination target) {
     var self = context.plan().self();
     var explainer = new RemoteConnectivityExplainer(context.view(), self, target);
     if (explainer.checkRecords()) {
@@ -88,7 +89,7 @@ public final class RemoteConnectivityExplainer {
     if (home == null || remote == null) {
       return failAdmission();
     }
-    records = Immutable.concat(home.records(), remote.records());
+    records = ImmutableCopies.concat(home.records(), remote.records());
     pass(
         Requirement.ADMISSION,
         "host %s has admitted the clusters %s and %s"
@@ -98,18 +99,18 @@ public final class RemoteConnectivityExplainer {
   }
 
   private void explainTranslation(TrustedMemberCluster remote) {
-    var prefixes = TranslatedPrefix.between(set, remote.name());
+    var prefixes = TranslatedPodCidr.between(set, remote.name());
     if (prefixes.isEmpty()) {
       return;
     }
     var address = target.address();
-    var real = address == null ? null : TranslatedPrefix.realAddress(set, remote, address);
+    var real = address == null ? null : TranslatedPodCidr.realAddress(set, remote, address);
     pass(
         Requirement.TRANSLATION,
         (Objects.equals(real, address)
                 ? ""
                 : "%s is the pod %s of %s; ".formatted(address, real, remote.name()))
-            + TranslatedPrefix.describe(prefixes));
+            + TranslatedPodCidr.describe(prefixes));
   }
 
   private boolean failAdmission() {
@@ -183,7 +184,7 @@ public final class RemoteConnectivityExplainer {
   }
 
   private boolean checkProfiles(TrustedMemberCluster home, TrustedMemberCluster remote) {
-    var own = new RemoteClusterTarget(node.name(), home.name(), member, null);
+    var own = new RemoteClusterDestination(node.name(), home.name(), member, null);
     if (!checkProfile(home, own) || !checkProfile(remote, target)) {
       return false;
     }
@@ -206,7 +207,7 @@ public final class RemoteConnectivityExplainer {
     return true;
   }
 
-  private boolean checkProfile(TrustedMemberCluster cluster, RemoteClusterTarget pods) {
+  private boolean checkProfile(TrustedMemberCluster cluster, RemoteClusterDestination pods) {
     if (cluster.profile() == null) {
       return failMissingProfile(cluster);
     }
@@ -231,8 +232,8 @@ public final class RemoteConnectivityExplainer {
             + set.host());
   }
 
-  private @Nullable RemoteEdgePath pathToEdge(@Nullable RemoteClusterPath cluster) {
-    var edges = cluster == null ? List.<RemoteEdgePath>of() : cluster.edges();
+  private @Nullable RemoteClusterEdgePath pathToEdge(@Nullable RemoteClusterPath cluster) {
+    var edges = cluster == null ? List.<RemoteClusterEdgePath>of() : cluster.edges();
     return edges.stream()
         .filter(path -> path.edge().uid().equals(target.member()))
         .findFirst()

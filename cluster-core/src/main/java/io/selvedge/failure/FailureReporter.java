@@ -3,7 +3,7 @@
 package io.selvedge.failure;
 
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -89,7 +89,7 @@ public final class FailureReporter {
 
   /** Reports a failure that is not retried, and so does not expire. */
   public void persists(String message, @Nullable Throwable cause) {
-    var text = cause == null ? message : message + ": " + Texts.message(cause);
+    var text = cause == null ? message : message + ": " + TextFormatting.message(cause);
     var problem = ProblemSummary.of(Problem.warning(text, fix));
     synchronized (RAISED) {
       failing = true;

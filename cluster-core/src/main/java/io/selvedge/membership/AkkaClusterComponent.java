@@ -6,7 +6,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.ActorContext;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.List;
 
 /**
@@ -75,7 +75,7 @@ public interface AkkaClusterComponent {
 
       @Override
       public List<String> roles() {
-        return Immutable.concat(first.roles(), other.roles());
+        return ImmutableCopies.concat(first.roles(), other.roles());
       }
 
       @Override

@@ -4,7 +4,7 @@ package io.selvedge.membership;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.util.Map;
 import java.util.stream.Stream;
 
@@ -19,7 +19,7 @@ public final class AkkaClusterConfig {
   public static Config render(AkkaClusterSettings settings, AkkaClusterComponent component) {
     var akkaDefaults = ConfigFactory.defaultReference();
     boolean hostsAuthority = settings.isCloud() && !component.equals(AkkaClusterComponent.NONE);
-    var reference = hostsAuthority ? akkaDefaults : EdgeSerializerConfig.of(akkaDefaults);
+    var reference = hostsAuthority ? akkaDefaults : EdgeAkkaSerializerConfig.of(akkaDefaults);
     var defaults = reference.getConfig("selvedge.cluster");
     return component
         .settings()
@@ -47,7 +47,7 @@ public final class AkkaClusterConfig {
             stores.trustStore().toString(),
             "akka.cluster.roles",
             Stream.concat(
-                    Stream.of((settings.isCloud() ? Role.CLOUD : Role.EDGE).toString()),
+                    Stream.of((settings.isCloud() ? NodeRole.CLOUD : NodeRole.EDGE).toString()),
                     component.roles().stream())
                 .toList()),
         "Akka cluster settings of " + settings.fabricAddress());

@@ -193,7 +193,7 @@ public final class AkkaClusterManager implements AutoCloseable {
   }
 
   /**
-   * Sends a query to the {@link RemoteQueryService} of another node. That node may be unreachable
+   * Sends a query to the {@link NodeQueryResponder} of another node. That node may be unreachable
    * or may ignore the query.
    *
    * @param node the fabric address of the node to query, which may be in another Akka cluster
@@ -209,7 +209,7 @@ public final class AkkaClusterManager implements AutoCloseable {
               "this node has not joined the Akka cluster yet because its"
                   + " actor system is starting"));
     }
-    var servicePath = address(node) + "/user/" + RemoteQueryService.ACTOR_NAME;
+    var servicePath = address(node) + "/user/" + NodeQueryResponder.ACTOR_NAME;
     var endpoint = new InetSocketAddress(node.toInetAddress(), settings.port());
     // Use the classic ask, because the typed ask sets no sender in the Artery envelope. The
     // receiver can authenticate only the envelope's sender.

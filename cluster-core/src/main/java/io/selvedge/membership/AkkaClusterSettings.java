@@ -12,7 +12,7 @@ import io.selvedge.model.Payload.NodeGrant;
  *     nodes
  */
 public record AkkaClusterSettings(
-    IpAddress fabricAddress, int port, boolean isCloud, TlsStores stores, TlsPeerCheck peers) {
+    IpAddress fabricAddress, int port, boolean isCloud, TlsStores stores, TlsPeerAuthorizer peers) {
   /**
    * Returns whether two nodes belong to the same Akka cluster. The nodes that can run the authority
    * form one cluster, and the edges of each site another. A cloud agent is alone in its cluster.

@@ -14,8 +14,8 @@ import java.util.stream.Collectors;
 /**
  * Rate-limits Akka cluster join requests ({@code InitJoin}) per node. Akka compares its whole
  * configuration for each request, which costs as much as dozens of other messages. A node whose
- * request is dropped retries. Nodes are identified by the message's sender, which {@link ArteryTls}
- * authenticates. Thread-safe.
+ * request is dropped retries. Nodes are identified by the message's sender, which {@link
+ * AkkaArteryTlsProvider} authenticates. Thread-safe.
  */
 final class AkkaJoinRateLimiter {
   private final KeyedLimiter<String> requests =

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.membership;
 
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -30,7 +30,7 @@ record CaMismatchDetector(TlsStores stores) {
       var factory = TlsContexts.of(stores).getSocketFactory();
       var afterTimeout = CompletableFuture.delayedExecutor(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
       // Closing aborts a handshake, which the peer could otherwise prolong indefinitely.
-      afterTimeout.execute(() -> Sockets.closeQuietly(socket));
+      afterTimeout.execute(() -> SocketOperations.closeQuietly(socket));
       var host = node.getAddress().getHostAddress();
       ((SSLSocket) factory.createSocket(socket, host, node.getPort(), true)).startHandshake();
       return false;

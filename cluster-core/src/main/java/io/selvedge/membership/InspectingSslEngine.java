@@ -18,9 +18,9 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link SSLEngine} wrapper that applies a {@link TlsPeerCheck} to every TLS record, and passes
- * decrypted data to an inspector before the caller receives the data. A trust manager would not
- * suffice, because it sees neither established connections nor resumed sessions.
+ * An {@link SSLEngine} wrapper that applies a {@link TlsPeerAuthorizer} to every TLS record, and
+ * passes decrypted data to an inspector before the caller receives the data. A trust manager would
+ * not suffice, because it sees neither established connections nor resumed sessions.
  */
 final class InspectingSslEngine extends SSLEngine {
   /**
@@ -29,7 +29,7 @@ final class InspectingSslEngine extends SSLEngine {
   private static final int IP_ADDRESS = 7;
 
   private final SSLEngine engine;
-  private final TlsPeerCheck peers;
+  private final TlsPeerAuthorizer peers;
   private final Inspector inspector;
 
   /** The authenticated peer, or null during the handshake. */
@@ -43,7 +43,7 @@ final class InspectingSslEngine extends SSLEngine {
     void inspect(IpAddress peer, ByteBuffer plain) throws SSLException;
   }
 
-  InspectingSslEngine(SSLEngine engine, TlsPeerCheck peers, Inspector inspector) {
+  InspectingSslEngine(SSLEngine engine, TlsPeerAuthorizer peers, Inspector inspector) {
     this.engine = engine;
     this.peers = peers;
     this.inspector = inspector;

@@ -62,7 +62,7 @@ public final class TlsContexts {
 
   /**
    * Creates a server-side TLS engine that requires a client certificate, and applies the {@link
-   * TlsPeerCheck} of the actor system.
+   * TlsPeerAuthorizer} of the actor system.
    */
   public static SSLEngine server(SSLContext context, ActorSystem system) {
     return server(context, system, (_, _) -> {});
@@ -75,12 +75,12 @@ public final class TlsContexts {
     var mutual = tls13Only();
     mutual.setNeedClientAuth(true);
     engine.setSSLParameters(mutual);
-    return new InspectingSslEngine(engine, TlsPeerCheck.of(system), inspector);
+    return new InspectingSslEngine(engine, TlsPeerAuthorizer.of(system), inspector);
   }
 
   /**
    * Creates a client-side TLS engine that requires the server's certificate to match {@code host},
-   * and applies the {@link TlsPeerCheck} of the actor system.
+   * and applies the {@link TlsPeerAuthorizer} of the actor system.
    */
   public static SSLEngine client(SSLContext context, ActorSystem system, String host, int port) {
     var engine = context.createSSLEngine(host, port);
@@ -88,7 +88,7 @@ public final class TlsContexts {
     var parameters = tls13Only();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     engine.setSSLParameters(parameters);
-    return new InspectingSslEngine(engine, TlsPeerCheck.of(system), (_, _) -> {});
+    return new InspectingSslEngine(engine, TlsPeerAuthorizer.of(system), (_, _) -> {});
   }
 
   private static KeyStore read(Path file, char[] password)

@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param connectors at most {@value #MAX_CONNECTORS} connectors; the node sends through the first
  */
-public record ActiveConnectors(List<Subject> connectors) implements Payload {
+public record ActiveConnectors(List<RecordSubjectId> connectors) implements Payload {
   public static final int MAX_CONNECTORS = 16;
 
   public ActiveConnectors {

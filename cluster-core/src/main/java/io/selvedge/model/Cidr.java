@@ -11,7 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero. */
-public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, InIpFamily {
+public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, IpAddressOrCidr {
   /**
    * The number of low-order address bits within which the health probe address is chosen. The limit
    * places the address near the start of a large IPv6 prefix.

@@ -8,12 +8,12 @@ import java.util.regex.Pattern;
 
 /**
  * Admits a cluster to a cluster set, and limits what the cluster may claim. The host's authority
- * publishes one admission for each cluster, including the host, in the {@link Scope.ClusterSet}
- * scope.
+ * publishes one admission for each cluster, including the host, in the {@link
+ * ReplicationScope.ClusterSet} scope.
  *
  * @param root the cluster's own root key, from which all its records derive their trust
  * @param podCidrs the only prefixes in which the cluster may claim addresses. In a record, they
- *     have the exposed form of {@link AddressTranslation}.
+ *     have the exposed form of {@link ClusterCidrTranslation}.
  * @param reservedCidrs the cluster's Service and fabric CIDRs, which are not routed between
  *     clusters but which no cluster's pod CIDRs may overlap
  * @param controlCidr the /16 within {@link #CONTROL_RANGE} that contains the control addresses of
@@ -42,7 +42,7 @@ public record ClusterSetAdmission(
     SortedSet<Cidr> retainedCidrs,
     boolean left,
     int generation,
-    AddressTranslation translation)
+    ClusterCidrTranslation translation)
     implements Payload {
 
   /** The range of all control addresses, from the reserved class E (RFC 1112, section 4). */
@@ -81,16 +81,16 @@ public record ClusterSetAdmission(
       requireName("Community", community, ClusterSetIntent.MAX_COMMUNITY_NAME);
       members.forEach(member -> requireName("Community member", member, MAX_OBJECT_NAME));
     });
-    retainedCidrs = Immutable.sortedSet(retainedCidrs);
-    podCidrs = Immutable.sortedSet(podCidrs);
-    reservedCidrs = Immutable.sortedSet(reservedCidrs);
-    exportNamespaces = Immutable.sortedSet(exportNamespaces);
-    communities = Immutable.sortedMap(communities, Immutable::sortedSet);
+    retainedCidrs = ImmutableCopies.sortedSet(retainedCidrs);
+    podCidrs = ImmutableCopies.sortedSet(podCidrs);
+    reservedCidrs = ImmutableCopies.sortedSet(reservedCidrs);
+    exportNamespaces = ImmutableCopies.sortedSet(exportNamespaces);
+    communities = ImmutableCopies.sortedMap(communities, ImmutableCopies::sortedSet);
   }
 
   /** Returns this admission with other pod CIDRs, retained CIDRs and translation. */
   public ClusterSetAdmission withAddresses(
-      SortedSet<Cidr> pods, SortedSet<Cidr> retained, AddressTranslation translation) {
+      SortedSet<Cidr> pods, SortedSet<Cidr> retained, ClusterCidrTranslation translation) {
     return new ClusterSetAdmission(
         name,
         root,
@@ -130,8 +130,8 @@ public record ClusterSetAdmission(
   }
 
   /** Returns the subject under which a host publishes the admission of a cluster. */
-  public static Subject subject(String host, String cluster) {
-    return new Subject(host, "admission:" + cluster);
+  public static RecordSubjectId subject(String host, String cluster) {
+    return new RecordSubjectId(host, "admission:" + cluster);
   }
 
   /** Returns whether the prefix is entirely within the cluster's pod CIDRs. */

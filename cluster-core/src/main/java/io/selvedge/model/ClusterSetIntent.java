@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param nodeCidrs the declared ranges of this cluster's host addresses, which the pod CIDRs of
  *     other clusters must not overlap
  * @param remoteCidrs the ranges in which other clusters may have pods; if empty, the private ranges
- * @param translationPool the ranges from which a host assigns the prefixes of an {@link
- *     AddressTranslation}; if empty, the default ranges
+ * @param translationPool the ranges from which a host assigns the prefixes of a {@link
+ *     ClusterCidrTranslation}; if empty, the default ranges
  * @param clusters the Cluster objects by name, which may include this cluster
  * @param communities the members of each Community that lists a member of another cluster. Members
  *     are written as {@code cluster.edge} or {@code cluster.connector}.
@@ -55,13 +55,13 @@ public record ClusterSetIntent(
   public static final int MAX_COMMUNITY_NAME = 180;
 
   public ClusterSetIntent {
-    nodeCidrs = Immutable.sortedSet(nodeCidrs);
-    remoteCidrs = Immutable.sortedSet(remoteCidrs);
-    translationPool = Immutable.sortedSet(translationPool);
-    clusters = Immutable.sortedMap(clusters);
+    nodeCidrs = ImmutableCopies.sortedSet(nodeCidrs);
+    remoteCidrs = ImmutableCopies.sortedSet(remoteCidrs);
+    translationPool = ImmutableCopies.sortedSet(translationPool);
+    clusters = ImmutableCopies.sortedMap(clusters);
     communities = PersistentSortedMap.copyOf(communities);
-    deletedNodes = Immutable.sortedSet(deletedNodes);
-    records = Immutable.sortedMap(records);
+    deletedNodes = ImmutableCopies.sortedSet(deletedNodes);
+    records = ImmutableCopies.sortedMap(records);
   }
 
   /**
@@ -75,8 +75,8 @@ public record ClusterSetIntent(
   public record DeclaredMemberCluster(
       SortedSet<Cidr> cidrs, SortedSet<String> exportNamespaces, boolean translateCidrs) {
     public DeclaredMemberCluster {
-      cidrs = Immutable.sortedSet(cidrs);
-      exportNamespaces = Immutable.sortedSet(exportNamespaces);
+      cidrs = ImmutableCopies.sortedSet(cidrs);
+      exportNamespaces = ImmutableCopies.sortedSet(exportNamespaces);
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.SortedSet;
  * @param retainedCidrs the pod CIDRs of the other clusters from memberships that have ended. Nodes
  *     keep them unreachable, because pods may still send to them. They remain listed after another
  *     join, because a node receives this record before the admissions. They also include the
- *     aliases that this cluster has received at a join; see {@link AddressTranslation}.
+ *     aliases that this cluster has received at a join; see {@link ClusterCidrTranslation}.
  * @param allowedCidrs see {@link ClusterSetIntent#remoteCidrs}
  * @param nodeCidrs see {@link ClusterSetIntent#nodeCidrs}
  * @param generation the number of times that this cluster has joined a host
@@ -29,9 +29,9 @@ public record ClusterSetMembership(
     int generation)
     implements Payload {
   public ClusterSetMembership {
-    retainedCidrs = Immutable.sortedSet(retainedCidrs);
-    allowedCidrs = Immutable.sortedSet(allowedCidrs);
-    nodeCidrs = Immutable.sortedSet(nodeCidrs);
+    retainedCidrs = ImmutableCopies.sortedSet(retainedCidrs);
+    allowedCidrs = ImmutableCopies.sortedSet(allowedCidrs);
+    nodeCidrs = ImmutableCopies.sortedSet(nodeCidrs);
   }
 
   @Override

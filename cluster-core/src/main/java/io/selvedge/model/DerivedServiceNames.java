@@ -28,7 +28,7 @@ public final class DerivedServiceNames {
 
   /** Returns the name of the derived Service that leads to the nearest endpoints. */
   public static String nearest(String service) {
-    var shortened = Texts.truncate(service, MAX_SERVICE_LENGTH);
+    var shortened = TextFormatting.truncate(service, MAX_SERVICE_LENGTH);
     return PREFIX
         + Digests.shortHex(service)
         + "-"

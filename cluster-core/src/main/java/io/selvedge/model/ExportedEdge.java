@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes an edge in a shared Community to the edges of other clusters, so that they can
  * establish direct tunnels to it. Each connector of the edge's cluster publishes its own copy in
- * the {@link Scope.OfExports} scope. The edge's pod CIDRs come from the cluster's profile.
+ * the {@link ReplicationScope.OfExports} scope. The edge's pod CIDRs come from the cluster's
+ * profile.
  *
  * @param ikeKey null if the edge accepts no direct tunnels any more, for example because its key is
  *     revoked
@@ -40,8 +41,8 @@ public record ExportedEdge(
   }
 
   /** Returns the subject of the record that describes an edge of a cluster. */
-  public static Subject subject(String cluster, String name) {
-    return new Subject(cluster, "edge:" + Digests.shortHex(name));
+  public static RecordSubjectId subject(String cluster, String name) {
+    return new RecordSubjectId(cluster, "edge:" + Digests.shortHex(name));
   }
 
   /** Returns the record that replaces this record once the edge accepts no direct tunnels. */

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An exported Service, or one part of it, with the endpoints that currently work. Its options say
  * in which zones it is published: {@code global}, {@code clusterset.local} or both. Each connector
- * of the exporting cluster publishes its own copy in the {@link Scope.OfExports} scope, so exports
- * stay current without the cluster's API server and authority.
+ * of the exporting cluster publishes its own copy in the {@link ReplicationScope.OfExports} scope,
+ * so exports stay current without the cluster's API server and authority.
  *
  * @param spec the Service without the details that only its own cluster needs. A ClusterIP has no
  *     meaning in another cluster, so a Service that is not headless has the address 0.0.0.0.
@@ -92,12 +92,12 @@ public record ExportedService(ServiceSpec spec) implements Payload {
   }
 
   /** Returns the record subject for a part of an export, such as {@code shop/till#3}. */
-  public static Subject subject(String cluster, String part) {
-    return new Subject(cluster, SUBJECT_PREFIX + part);
+  public static RecordSubjectId subject(String cluster, String part) {
+    return new RecordSubjectId(cluster, SUBJECT_PREFIX + part);
   }
 
   /** Returns the name of the part for a record subject, or null if the subject is no export. */
-  public static @Nullable String partOf(Subject subject) {
+  public static @Nullable String partOf(RecordSubjectId subject) {
     return subject.uid().startsWith(SUBJECT_PREFIX)
         ? subject.uid().substring(SUBJECT_PREFIX.length())
         : null;

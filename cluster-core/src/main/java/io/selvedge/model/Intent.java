@@ -114,7 +114,8 @@ public record Intent(
   }
 
   /**
-   * The desired state from the {@code LabFabric} manifest. Connectors are identified by node name.
+   * The desired state from the {@code LabFabricDescription} manifest. Connectors are identified by
+   * node name.
    *
    * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP
    *     family
@@ -127,16 +128,16 @@ public record Intent(
       SortedMap<String, List<IpAddress>> connectors,
       SortedSet<PodPool> podPools,
       @Nullable Cidr fabricCidr,
-      CloudNetwork cloud,
+      CloudPodNetworkSettings cloud,
       ConnectorPorts ports,
-      FabricDns dns,
+      FabricDnsSettings dns,
       boolean requirePostQuantum) {
 
     public FabricIntent {
-      podPools = Immutable.sortedSet(podPools);
-      clusterCidrs = Immutable.sortedSet(clusterCidrs);
-      serviceCidrs = Immutable.sortedSet(serviceCidrs);
-      connectors = Immutable.sortedMap(connectors);
+      podPools = ImmutableCopies.sortedSet(podPools);
+      clusterCidrs = ImmutableCopies.sortedSet(clusterCidrs);
+      serviceCidrs = ImmutableCopies.sortedSet(serviceCidrs);
+      connectors = ImmutableCopies.sortedMap(connectors);
     }
   }
 
@@ -172,14 +173,14 @@ public record Intent(
   public record NodeIntent(
       String name,
       String uid,
-      SortedSet<Role> roles,
+      SortedSet<NodeRole> roles,
       String site,
       String zone,
       String region,
       SortedSet<Cidr> podCidrs,
       List<IpAddress> publicAddresses,
       SortedSet<Cidr> blocks,
-      CloudToEdgeAccess cloudAccess,
+      CloudToEdgeAccessSettings cloudAccess,
       int publicPort) {
     public static final String SITE = "selvedge.io/site";
     public static final String ZONE = "topology.kubernetes.io/zone";
@@ -187,10 +188,10 @@ public record Intent(
 
     public NodeIntent {
       site = site.isEmpty() ? name : site;
-      roles = Immutable.sortedSet(roles);
-      podCidrs = Immutable.sortedSet(podCidrs);
+      roles = ImmutableCopies.sortedSet(roles);
+      podCidrs = ImmutableCopies.sortedSet(podCidrs);
       publicAddresses = List.copyOf(publicAddresses);
-      blocks = Immutable.sortedSet(blocks);
+      blocks = ImmutableCopies.sortedSet(blocks);
     }
 
     /**
@@ -209,13 +210,14 @@ public record Intent(
    * @param members the listed and the selected members; empty if the selection is split, because
    *     each part is a Community of its own
    */
-  public record CommunityIntent(String name, SortedSet<String> members, NodeSelection selection) {
+  public record CommunityIntent(
+      String name, SortedSet<String> members, CommunityNodeSelector selection) {
     public CommunityIntent {
-      members = Immutable.sortedSet(members);
+      members = ImmutableCopies.sortedSet(members);
     }
 
     public CommunityIntent(String name, SortedSet<String> members) {
-      this(name, members, NodeSelection.NONE);
+      this(name, members, CommunityNodeSelector.NONE);
     }
   }
 
@@ -228,7 +230,7 @@ public record Intent(
   public record ServiceIntent(
       ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
     public ServiceIntent {
-      podsByNode = Immutable.sortedMap(podsByNode, Immutable::sortedSet);
+      podsByNode = ImmutableCopies.sortedMap(podsByNode, ImmutableCopies::sortedSet);
     }
 
     public int pods() {

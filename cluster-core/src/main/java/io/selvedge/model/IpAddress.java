@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is
  * parsed as the IPv4 address.
  */
-public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, InIpFamily {
+public record IpAddress(Bytes bytes) implements Comparable<IpAddress>, IpAddressOrCidr {
   private static final Pattern ZERO_GROUPS = Pattern.compile("(^|:)0(:0)+(:|$)");
 
   public IpAddress {

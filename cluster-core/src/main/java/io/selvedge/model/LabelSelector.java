@@ -34,7 +34,7 @@ public record LabelSelector(List<Requirement> requirements) {
   /** A condition on one label. The values are empty unless the operator compares values. */
   public record Requirement(String key, Operator operator, SortedSet<String> values) {
     public Requirement {
-      values = Immutable.sortedSet(values);
+      values = ImmutableCopies.sortedSet(values);
     }
 
     public boolean matches(Map<String, String> labels) {
@@ -75,7 +75,7 @@ public record LabelSelector(List<Requirement> requirements) {
 
   /** Returns the selector in the syntax of {@code kubectl get --selector}. */
   public String text() {
-    return Texts.join(",", requirements, Requirement::text);
+    return TextFormatting.join(",", requirements, Requirement::text);
   }
 
   /**

@@ -18,7 +18,7 @@ public record LocalServicePods(SortedSet<Entry> entries, boolean disconnected) i
   public static final LocalServicePods NONE = new LocalServicePods(new TreeSet<>(), false);
 
   public LocalServicePods {
-    entries = Immutable.sortedSet(entries);
+    entries = ImmutableCopies.sortedSet(entries);
   }
 
   /** The state of a pod as reported by its node, which can override the Kubernetes API. */

@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
 
 /**
  * Describes a cluster to the other clusters of its cluster set. The cluster's own authority
- * publishes it in the {@link Scope.OfMemberCluster} scope. Receivers use only the parts that the
- * cluster's {@link ClusterSetAdmission} permits.
+ * publishes it in the {@link ReplicationScope.OfMemberCluster} scope. Receivers use only the parts
+ * that the cluster's {@link ClusterSetAdmission} permits.
  *
  * @param trust the cluster's encoded trust bundle and the revocations of its authority keys, with
  *     their original signatures. They prove that the writer is an authority of the cluster.
@@ -88,7 +88,7 @@ public record MemberClusterProfile(
     }
     trust = List.copyOf(trust);
     connectors = connectors.stream().sorted(Comparator.comparing(Connector::name)).toList();
-    members = Immutable.sortedMap(members, Immutable::sortedSet);
+    members = ImmutableCopies.sortedMap(members, ImmutableCopies::sortedSet);
   }
 
   /** Returns the number of a member's prefixes that nodes use. The others remain blocked. */
@@ -97,8 +97,8 @@ public record MemberClusterProfile(
   }
 
   /** Returns the subject under which a cluster publishes its profile. */
-  public static Subject subject(String cluster) {
-    return new Subject(cluster, "profile");
+  public static RecordSubjectId subject(String cluster) {
+    return new RecordSubjectId(cluster, "profile");
   }
 
   @Override

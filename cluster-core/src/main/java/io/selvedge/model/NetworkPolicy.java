@@ -34,7 +34,7 @@ public record NetworkPolicy(
           .thenComparing(NetworkPolicy::name);
 
   public NetworkPolicy {
-    rules = Immutable.sortedMap(rules, List::copyOf);
+    rules = ImmutableCopies.sortedMap(rules, List::copyOf);
   }
 
   /** The stages of the evaluation, in order. Every NetworkPolicy is in {@link #NAMESPACE}. */
@@ -79,7 +79,7 @@ public record NetworkPolicy(
     /** The addresses of a CIDR that are in none of the exceptions, including those of pods. */
     record CidrPeer(Cidr cidr, SortedSet<Cidr> except) implements Peer {
       public CidrPeer {
-        except = Immutable.sortedSet(except);
+        except = ImmutableCopies.sortedSet(except);
       }
     }
 

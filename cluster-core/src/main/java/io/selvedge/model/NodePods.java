@@ -18,7 +18,7 @@ public record NodePods(SortedMap<String, PodIdentity> pods, int part, int parts)
   public static final int MAX_PARTS = 256;
 
   public NodePods {
-    pods = Immutable.sortedMap(pods);
+    pods = ImmutableCopies.sortedMap(pods);
   }
 
   /** Creates the list of all pods of a node. */
@@ -27,11 +27,11 @@ public record NodePods(SortedMap<String, PodIdentity> pods, int part, int parts)
   }
 
   /** Returns the subject of a part of a node's {@code NodePods} or {@link PodAddresses}. */
-  public static Subject subject(Subject node, int part) {
-    return part == 0 ? node : new Subject(node.cluster(), node.uid() + "#" + part);
+  public static RecordSubjectId subject(RecordSubjectId node, int part) {
+    return part == 0 ? node : new RecordSubjectId(node.cluster(), node.uid() + "#" + part);
   }
 
-  public Subject subject(Subject node) {
+  public RecordSubjectId subject(RecordSubjectId node) {
     return subject(node, part);
   }
 

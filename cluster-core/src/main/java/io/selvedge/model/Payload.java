@@ -48,19 +48,19 @@ public sealed interface Payload
       SortedSet<Cidr> clusterCidrs,
       SortedSet<Cidr> serviceCidrs,
       Cidr fabricCidr,
-      SortedMap<Subject, List<IpAddress>> connectors,
+      SortedMap<RecordSubjectId, List<IpAddress>> connectors,
       int mtu,
-      CloudNetwork cloud,
+      CloudPodNetworkSettings cloud,
       ConnectorPorts ports,
-      FabricDns dns,
+      FabricDnsSettings dns,
       boolean requirePostQuantum)
       implements Payload {
 
     public FabricSettings {
 
-      clusterCidrs = Immutable.sortedSet(clusterCidrs);
-      serviceCidrs = Immutable.sortedSet(serviceCidrs);
-      connectors = Immutable.sortedMap(connectors, List::copyOf);
+      clusterCidrs = ImmutableCopies.sortedSet(clusterCidrs);
+      serviceCidrs = ImmutableCopies.sortedSet(serviceCidrs);
+      connectors = ImmutableCopies.sortedMap(connectors, List::copyOf);
     }
 
     /** Returns whether the fabric has more than one connector, so that failover is possible. */
@@ -95,7 +95,7 @@ public sealed interface Payload
    */
   record NodeGrant(
       String name,
-      SortedSet<Role> roles,
+      SortedSet<NodeRole> roles,
       String site,
       String zone,
       String region,
@@ -103,23 +103,23 @@ public sealed interface Payload
       SortedSet<Cidr> podCidrs,
       List<IpAddress> publicAddresses,
       SortedSet<String> communities,
-      SortedSet<Subject> backbone,
+      SortedSet<RecordSubjectId> backbone,
       RecordPublicKey recordKey,
       IkeKey ikeKey,
-      CloudToEdgeAccess access,
+      CloudToEdgeAccessSettings access,
       int publicPort)
       implements Payload {
 
     public NodeGrant {
-      roles = Immutable.sortedSet(roles);
-      podCidrs = Immutable.sortedSet(podCidrs);
+      roles = ImmutableCopies.sortedSet(roles);
+      podCidrs = ImmutableCopies.sortedSet(podCidrs);
       publicAddresses = List.copyOf(publicAddresses);
-      communities = Immutable.sortedSet(communities);
-      backbone = Immutable.sortedSet(backbone);
+      communities = ImmutableCopies.sortedSet(communities);
+      backbone = ImmutableCopies.sortedSet(backbone);
     }
 
     public boolean isEdge() {
-      return roles.contains(Role.EDGE);
+      return roles.contains(NodeRole.EDGE);
     }
 
     /**
@@ -143,7 +143,7 @@ public sealed interface Payload
 
     /** Returns whether the node can host the authority. Edges and cloud agents cannot. */
     public boolean hasAuthority() {
-      return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));
+      return roles.contains(NodeRole.CLOUD) || (isConnector() && !roles.contains(NodeRole.AGENT));
     }
 
     /**
@@ -159,11 +159,11 @@ public sealed interface Payload
      * connector is available.
      */
     public boolean isRelay() {
-      return isEdge() && roles.contains(Role.RELAY);
+      return isEdge() && roles.contains(NodeRole.RELAY);
     }
 
     public boolean isSpare() {
-      return roles.contains(Role.SPARE);
+      return roles.contains(NodeRole.SPARE);
     }
 
     /**
@@ -175,7 +175,7 @@ public sealed interface Payload
     }
 
     public boolean isConnector() {
-      return roles.contains(Role.CONNECTOR);
+      return roles.contains(NodeRole.CONNECTOR);
     }
 
     /**
@@ -203,9 +203,9 @@ public sealed interface Payload
    * A group of nodes whose members may all communicate with each other. The UID of the record's
    * subject is the Community name.
    */
-  record Community(String name, SortedSet<Subject> members) implements Payload {
+  record Community(String name, SortedSet<RecordSubjectId> members) implements Payload {
     public Community {
-      members = Immutable.sortedSet(members);
+      members = ImmutableCopies.sortedSet(members);
     }
 
     @Override
@@ -274,7 +274,7 @@ public sealed interface Payload
      * @param ikeKey the key in the node's certificate, which is revoked too
      */
     public record RevokedKeyOwner(
-        Subject node, String name, IpAddress fabricAddress, IkeKey ikeKey) {}
+        RecordSubjectId node, String name, IpAddress fabricAddress, IkeKey ikeKey) {}
 
     public Revocation(RecordPublicKey revoked, String reason) {
       this(revoked, reason, null);
@@ -334,7 +334,7 @@ public sealed interface Payload
     public static final int MAX_LIVE = 500;
 
     public Roster {
-      live = Immutable.sortedSet(live);
+      live = ImmutableCopies.sortedSet(live);
       if (publication < 1) {
         throw new IllegalArgumentException("the publication number must be at least 1");
       }

@@ -12,7 +12,7 @@ import java.util.TreeMap;
  * @param distances for each peer, the smallest n for which the round-trip time is at most {@value
  *     #BASE_RTT_MILLIS} ms times 2^n; peers with n = 0 are omitted
  */
-public record PeerLatencies(SortedMap<Subject, Integer> distances) implements Payload {
+public record PeerLatencies(SortedMap<RecordSubjectId, Integer> distances) implements Payload {
   public static final PeerLatencies NONE = new PeerLatencies(new TreeMap<>());
 
   /** Round-trip times up to this many milliseconds are all treated as equal. */
@@ -21,7 +21,7 @@ public record PeerLatencies(SortedMap<Subject, Integer> distances) implements Pa
   public static final int DISTANCE_MAX = 6;
 
   public PeerLatencies {
-    distances = Immutable.sortedMap(distances);
+    distances = ImmutableCopies.sortedMap(distances);
   }
 
   @Override

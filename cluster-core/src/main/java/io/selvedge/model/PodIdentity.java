@@ -28,7 +28,7 @@ public record PodIdentity(
   public static final String OVERSIZED_LABEL = "selvedge.io/labels-omitted";
 
   public PodIdentity {
-    labels = Immutable.sortedMap(labels);
+    labels = ImmutableCopies.sortedMap(labels);
     ports = List.copyOf(ports);
     addresses = List.copyOf(addresses);
   }

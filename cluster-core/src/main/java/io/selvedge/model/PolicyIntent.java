@@ -38,8 +38,8 @@ public record PolicyIntent(
       new PolicyIntent(true, true, new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), true);
 
   public PolicyIntent {
-    policies = Immutable.sortedMap(policies);
-    namespaces = Immutable.sortedMap(namespaces);
+    policies = ImmutableCopies.sortedMap(policies);
+    namespaces = ImmutableCopies.sortedMap(namespaces);
     podsByNode = PersistentSortedMap.copyOf(podsByNode);
   }
 }

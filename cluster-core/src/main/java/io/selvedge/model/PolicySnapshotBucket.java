@@ -41,11 +41,11 @@ public record PolicySnapshotBucket(int bucket, int part, Bytes data) implements 
     return (key.hashCode() * 0x9e3779b9) >>> 24;
   }
 
-  public static Scope scope(int bucket) {
-    return Scope.OfService.SHARDS.get(bucket % Scope.OfService.SHARDS.size());
+  public static ReplicationScope scope(int bucket) {
+    return ReplicationScope.OfService.SHARDS.get(bucket % ReplicationScope.OfService.SHARDS.size());
   }
 
-  public Scope scope() {
+  public ReplicationScope scope() {
     return scope(bucket);
   }
 
@@ -54,8 +54,8 @@ public record PolicySnapshotBucket(int bucket, int part, Bytes data) implements 
     return bucket + "." + part;
   }
 
-  public Subject subject(String cluster) {
-    return new Subject(cluster, "policy:" + name());
+  public RecordSubjectId subject(String cluster) {
+    return new RecordSubjectId(cluster, "policy:" + name());
   }
 
   /** Returns the payload that replaces this part when no snapshot needs it any longer. */

@@ -17,11 +17,11 @@ import java.util.SortedMap;
 public record PolicySnapshotIndex(
     boolean enabled, boolean listsAllPods, long publishedAt, SortedMap<Integer, Entry> buckets)
     implements Payload {
-  public static final Scope SCOPE = PolicySnapshotBucket.scope(0);
+  public static final ReplicationScope SCOPE = PolicySnapshotBucket.scope(0);
   public static final int DIGEST_SIZE = 16;
 
   public PolicySnapshotIndex {
-    buckets = Immutable.sortedMap(buckets);
+    buckets = ImmutableCopies.sortedMap(buckets);
   }
 
   /**
@@ -37,8 +37,8 @@ public record PolicySnapshotIndex(
     }
   }
 
-  public static Subject subject(String cluster) {
-    return new Subject(cluster, "policy:index");
+  public static RecordSubjectId subject(String cluster) {
+    return new RecordSubjectId(cluster, "policy:index");
   }
 
   /** Returns this index with another time of publication, in epoch seconds. */

@@ -11,9 +11,9 @@ package io.selvedge.model;
  */
 public record RecordHeader(
     RecordType type,
-    Subject subject,
+    RecordSubjectId subject,
     RecordPublicKey writer,
-    Scope scope,
+    ReplicationScope scope,
     RecordVersion version,
     long publication) {
   public RecordHeader {
@@ -28,15 +28,15 @@ public record RecordHeader(
    */
   public RecordHeader(
       RecordType type,
-      Subject subject,
+      RecordSubjectId subject,
       RecordPublicKey writer,
-      Scope scope,
+      ReplicationScope scope,
       RecordVersion version) {
     this(type, subject, writer, scope, version, 0);
   }
 
   /** Returns the slot, the key that all versions of this record share. */
-  public RecordSlot slot() {
-    return new RecordSlot(scope, type, subject, writer);
+  public RecordSlotKey slot() {
+    return new RecordSlotKey(scope, type, subject, writer);
   }
 }

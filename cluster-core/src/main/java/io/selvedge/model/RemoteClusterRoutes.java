@@ -34,7 +34,7 @@ public record RemoteClusterRoutes(SortedMap<String, Route> clusters) implements 
   public record Route(State state, String connector, long since) {}
 
   public RemoteClusterRoutes {
-    clusters = Immutable.sortedMap(clusters);
+    clusters = ImmutableCopies.sortedMap(clusters);
   }
 
   public boolean reaches(String cluster) {

@@ -10,9 +10,9 @@ import java.util.SortedSet;
  *
  * @param direct the remote edges, each as its cluster and its node name
  */
-public record RemoteEdgeTunnels(SortedSet<Subject> direct) implements Payload {
+public record RemoteEdgeTunnels(SortedSet<RecordSubjectId> direct) implements Payload {
   public RemoteEdgeTunnels {
-    direct = Immutable.sortedSet(direct);
+    direct = ImmutableCopies.sortedSet(direct);
   }
 
   @Override

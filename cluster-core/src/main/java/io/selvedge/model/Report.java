@@ -22,7 +22,7 @@ public sealed interface Report {
   }
 
   /** Returns the reason for the report, or null if its type has none. */
-  default @Nullable ReportCause cause() {
+  default @Nullable AuditEventCause cause() {
     return null;
   }
 
@@ -35,7 +35,7 @@ public sealed interface Report {
    * Reports that the node process started. Reports that the previous process had not yet written to
    * disk are lost.
    */
-  record Started(ReportCause cause) implements Report {}
+  record Started(AuditEventCause cause) implements Report {}
 
   /**
    * Reports that changed records resulted in a new plan for the node.
@@ -43,7 +43,7 @@ public sealed interface Report {
    * @param added the number of resources and peers added to the plan
    * @param removed the number of resources and peers removed from the plan
    */
-  record PlanChanged(int added, int removed, ReportCause cause) implements Report {
+  record PlanChanged(int added, int removed, AuditEventCause cause) implements Report {
     public PlanChanged {
       if (added < 0 || removed < 0) {
         throw new IllegalArgumentException(
@@ -53,7 +53,7 @@ public sealed interface Report {
   }
 
   /** Reports a state change of a tunnel, as observed by one of its two nodes. */
-  record Tunnel(Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause)
+  record Tunnel(RecordSubjectId peer, TunnelStage stage, PathKind pathKind, AuditEventCause cause)
       implements Report {
     @Override
     public Priority weight() {
@@ -70,12 +70,13 @@ public sealed interface Report {
    * @param open whether the range has no upper bound; otherwise it ends with the last of {@code
    *     peers}
    */
-  record PlannedPeerRange(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
+  record PlannedPeerRange(
+      @Nullable RecordSubjectId after, SortedSet<RecordSubjectId> peers, boolean open)
       implements Report {
     public static final int PEERS_MAX = 16;
 
     public PlannedPeerRange {
-      peers = Immutable.sortedSet(peers);
+      peers = ImmutableCopies.sortedSet(peers);
       if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
         throw new IllegalArgumentException(
             "an inventory can list at most %d peers, and only the last inventory may be empty"
@@ -87,7 +88,7 @@ public sealed interface Report {
      * Returns whether the peer is within this inventory's range but not listed, and therefore not
      * in the node's plan.
      */
-    public boolean lacks(Subject peer) {
+    public boolean lacks(RecordSubjectId peer) {
       return (after == null || after.compareTo(peer) < 0)
           && (open || peer.compareTo(peers.last()) < 0)
           && !peers.contains(peer);
@@ -99,7 +100,7 @@ public sealed interface Report {
    *
    * @param peer the peer whose tunnel has changed, or null for the health of the node itself
    */
-  record Health(@Nullable Subject peer, HealthChange change) implements Report {}
+  record Health(@Nullable RecordSubjectId peer, HealthChange change) implements Report {}
 
   /** The lifecycle events of a tunnel. */
   enum TunnelStage {
@@ -133,9 +134,9 @@ public sealed interface Report {
    * @param from the address or subject of the sender
    * @param times the number of occurrences since the same rejection was last reported
    */
-  record RecordRejected(String from, int times, ReportCause cause) implements Report {
+  record RecordRejected(String from, int times, AuditEventCause cause) implements Report {
     public RecordRejected {
-      if (times < 1 || from.length() > ReportCause.TEXT_MAX) {
+      if (times < 1 || from.length() > AuditEventCause.TEXT_MAX) {
         throw new IllegalArgumentException(
             "a rejection report needs a count of at least 1 and a sender name"
                 + " within the length limit");
@@ -152,9 +153,9 @@ public sealed interface Report {
    * Reports that something else modified the host's configuration and that the node restored it to
    * match the plan.
    */
-  record DriftRepaired(String driver, int operations, ReportCause cause) implements Report {
+  record DriftRepaired(String driver, int operations, AuditEventCause cause) implements Report {
     public DriftRepaired {
-      if (operations < 1 || driver.length() > ReportCause.TEXT_MAX) {
+      if (operations < 1 || driver.length() > AuditEventCause.TEXT_MAX) {
         throw new IllegalArgumentException(
             "a drift report needs at least 1 operation and a driver name within the length limit");
       }
@@ -168,9 +169,9 @@ public sealed interface Report {
    * @param resolved whether the fault has been resolved
    * @param cause the description of the fault
    */
-  record Fault(String component, boolean resolved, ReportCause cause) implements Report {
+  record Fault(String component, boolean resolved, AuditEventCause cause) implements Report {
     public Fault {
-      if (component.isBlank() || component.length() > ReportCause.TEXT_MAX) {
+      if (component.isBlank() || component.length() > AuditEventCause.TEXT_MAX) {
         throw new IllegalArgumentException(
             "a fault report needs a non-blank component name within the length limit");
       }

@@ -54,9 +54,9 @@ public record ServiceExportSettings(
       Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
 
   public ServiceExportSettings {
-    labels = Immutable.sortedMap(labels);
-    annotations = Immutable.sortedMap(annotations);
-    appProtocols = Immutable.sortedMap(appProtocols);
+    labels = ImmutableCopies.sortedMap(labels);
+    annotations = ImmutableCopies.sortedMap(annotations);
+    appProtocols = ImmutableCopies.sortedMap(appProtocols);
     families = families.stream().distinct().toList();
     if (createdAt < 0 || createdAt > MAX_CREATED_AT) {
       throw new IllegalArgumentException("the creation time must be from 1970 to 9999");

@@ -40,11 +40,11 @@ public record ServiceExposure(
           List.of());
 
   public ServiceExposure {
-    externalIps = Immutable.sortedSet(externalIps);
-    loadBalancerIps = Immutable.sortedSet(loadBalancerIps);
-    proxyIps = Immutable.sortedSet(proxyIps);
+    externalIps = ImmutableCopies.sortedSet(externalIps);
+    loadBalancerIps = ImmutableCopies.sortedSet(loadBalancerIps);
+    proxyIps = ImmutableCopies.sortedSet(proxyIps);
     sourceRanges = Collections.unmodifiableSortedSet(Cidr.merged(sourceRanges));
-    skipped = Immutable.sortedSet(skipped);
+    skipped = ImmutableCopies.sortedSet(skipped);
     notes = List.copyOf(notes);
   }
 

@@ -50,15 +50,15 @@ public final class ServiceRecordSplitter {
   }
 
   /** Returns the record subject for a service part. */
-  public static Subject subject(String cluster, String part) {
-    return new Subject(cluster, SUBJECT_PREFIX + part);
+  public static RecordSubjectId subject(String cluster, String part) {
+    return new RecordSubjectId(cluster, SUBJECT_PREFIX + part);
   }
 
   /**
    * Returns the name of the service part for a record subject, or null if the subject is not a
    * service part.
    */
-  public static @Nullable String of(Subject subject) {
+  public static @Nullable String of(RecordSubjectId subject) {
     return subject.uid().startsWith(SUBJECT_PREFIX)
         ? subject.uid().substring(SUBJECT_PREFIX.length())
         : null;

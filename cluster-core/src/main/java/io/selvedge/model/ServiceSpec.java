@@ -36,8 +36,8 @@ public record ServiceSpec(
 
   public ServiceSpec {
     clusterIps = List.copyOf(clusterIps);
-    ports = Immutable.sortedSet(ports);
-    pods = Immutable.sortedSet(pods);
+    ports = ImmutableCopies.sortedSet(ports);
+    pods = ImmutableCopies.sortedSet(pods);
     options = Options.DEFAULT.equals(options) ? Options.DEFAULT : options; // saves memory
     if (affinitySeconds < 0) {
       throw new IllegalArgumentException("the session affinity timeout must not be negative");
@@ -165,7 +165,7 @@ public record ServiceSpec(
             null);
 
     public Options {
-      selector = Immutable.sortedMap(selector);
+      selector = ImmutableCopies.sortedMap(selector);
       topologyLevels = List.copyOf(topologyLevels);
       exposure = ServiceExposure.NONE.equals(exposure) ? ServiceExposure.NONE : exposure;
     }
@@ -251,10 +251,14 @@ public record ServiceSpec(
    * @param address null if the pod's node reports the address
    */
   public record Pod(
-      @Nullable Subject node, String name, @Nullable IpAddress address, PodAttributes attributes)
+      @Nullable RecordSubjectId node,
+      String name,
+      @Nullable IpAddress address,
+      PodAttributes attributes)
       implements Comparable<Pod> {
     private static final Comparator<Pod> ORDER =
-        Comparator.comparing(Pod::node, Comparator.nullsFirst(Comparator.<Subject>naturalOrder()))
+        Comparator.comparing(
+                Pod::node, Comparator.nullsFirst(Comparator.<RecordSubjectId>naturalOrder()))
             .thenComparing(Pod::name)
             .thenComparing(
                 Pod::address, Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()));
@@ -264,7 +268,7 @@ public record ServiceSpec(
       attributes = PodAttributes.DEFAULT.equals(attributes) ? PodAttributes.DEFAULT : attributes;
     }
 
-    public Pod withNode(@Nullable Subject other) {
+    public Pod withNode(@Nullable RecordSubjectId other) {
       return new Pod(other, name, address, attributes);
     }
 
@@ -333,8 +337,9 @@ public record ServiceSpec(
     public PodAttributes {
       forNodes = List.copyOf(forNodes);
       forZones = List.copyOf(forZones);
-      targets = targets.isEmpty() ? Collections.emptySortedMap() : Immutable.sortedMap(targets);
-      flags = flags.isEmpty() ? Collections.emptySortedSet() : Immutable.sortedSet(flags);
+      targets =
+          targets.isEmpty() ? Collections.emptySortedMap() : ImmutableCopies.sortedMap(targets);
+      flags = flags.isEmpty() ? Collections.emptySortedSet() : ImmutableCopies.sortedSet(flags);
     }
 
     public boolean has(EndpointFlag flag) {

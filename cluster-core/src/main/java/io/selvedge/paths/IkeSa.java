@@ -3,7 +3,7 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IkeWorkerDaemon;
 import java.time.Duration;
@@ -220,8 +220,8 @@ public record IkeSa(
       long packetsIn,
       long packetsOut) {
     public ChildSa {
-      local = Immutable.sortedSet(local);
-      remote = Immutable.sortedSet(remote);
+      local = ImmutableCopies.sortedSet(local);
+      remote = ImmutableCopies.sortedSet(remote);
     }
 
     private ChildSa withId(long other) {

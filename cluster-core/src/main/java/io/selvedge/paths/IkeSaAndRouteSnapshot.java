@@ -3,12 +3,12 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostResource;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import io.selvedge.plan.RemoteClusterPathPlan;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class IkeSaAndRouteSnapshot {
   private final Map<IkeDaemon, List<IkeSa>> sas = new EnumMap<>(IkeDaemon.class);
   private final Map<IkeDaemon, Map<String, List<IkeSa>>> byPeer = new EnumMap<>(IkeDaemon.class);
-  private final List<HostResource> routes;
+  private final List<HostNetworkResource> routes;
   private final Set<Route> withoutMtu = new HashSet<>();
 
   /**
@@ -35,7 +35,7 @@ public final class IkeSaAndRouteSnapshot {
    * @param routes the installed path routes
    */
   public IkeSaAndRouteSnapshot(
-      Map<IkeDaemon, List<IkeSa>> sas, Collection<? extends HostResource> routes) {
+      Map<IkeDaemon, List<IkeSa>> sas, Collection<? extends HostNetworkResource> routes) {
     sas.forEach((daemon, all) -> {
       this.sas.put(daemon, List.copyOf(all));
       byPeer.put(daemon, byPeer(all));
@@ -50,7 +50,7 @@ public final class IkeSaAndRouteSnapshot {
 
   /** Creates a snapshot of a node without the daemon for end-to-end tunnels. */
   public IkeSaAndRouteSnapshot(
-      List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostResource> routes) {
+      List<IkeSa> relay, List<IkeSa> direct, Collection<? extends HostNetworkResource> routes) {
     this(Map.of(IkeDaemon.RELAY, relay, IkeDaemon.DIRECT, direct), routes);
   }
 
@@ -69,7 +69,7 @@ public final class IkeSaAndRouteSnapshot {
     return byPeer;
   }
 
-  public List<HostResource> routes() {
+  public List<HostNetworkResource> routes() {
     return routes;
   }
 
@@ -83,13 +83,13 @@ public final class IkeSaAndRouteSnapshot {
    * name. The daemon names an incoming SA after the first matching connection, which may belong to
    * an earlier plan. The copy also has transit CHILD_SAs separated from the others.
    */
-  public IkeSaAndRouteSnapshot matchedTo(Plan plan) {
+  public IkeSaAndRouteSnapshot matchedTo(NodeNetworkPlan plan) {
     var matched = new EnumMap<>(sas);
     matched.replaceAll((daemon, all) -> all.isEmpty() ? all : matchNames(daemon, all, plan));
     return new IkeSaAndRouteSnapshot(matched, routes);
   }
 
-  private static List<IkeSa> matchNames(IkeDaemon daemon, List<IkeSa> sas, Plan plan) {
+  private static List<IkeSa> matchNames(IkeDaemon daemon, List<IkeSa> sas, NodeNetworkPlan plan) {
     var planned = new HashMap<String, Connection>();
     for (var peer : plan.tunnels().toList()) {
       if (peer.daemon() == daemon && peer.connection() != null) {
@@ -124,7 +124,7 @@ public final class IkeSaAndRouteSnapshot {
   }
 
   /** Returns the IKE SAs with one peer, from the current plan or an earlier plan. */
-  public List<IkeSa> with(PeerPlan peer) {
+  public List<IkeSa> with(PeerTunnelPlan peer) {
     return Collections.unmodifiableList(
         byPeerOf(peer.daemon()).getOrDefault(peer.name(), List.of()));
   }
@@ -136,7 +136,7 @@ public final class IkeSaAndRouteSnapshot {
   }
 
   /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */
-  public Map<IpAddress, List<IkeSa.ChildSa>> relayChildren(Plan plan) {
+  public Map<IpAddress, List<IkeSa.ChildSa>> relayChildren(NodeNetworkPlan plan) {
     var children = new HashMap<IpAddress, List<IkeSa.ChildSa>>();
     for (var peer : plan.peers().values()) {
       for (var sa : byPeerOf(IkeDaemon.RELAY).getOrDefault(peer.name(), List.of())) {

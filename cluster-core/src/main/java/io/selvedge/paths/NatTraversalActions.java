@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
 import java.util.Set;
@@ -31,8 +31,8 @@ public record NatTraversalActions(
     Set<IpAddress> uplinks,
     int tcpPort) {
   public NatTraversalActions {
-    punches = Immutable.sortedSet(punches);
-    stunServers = Immutable.sortedSet(stunServers);
+    punches = ImmutableCopies.sortedSet(punches);
+    stunServers = ImmutableCopies.sortedSet(stunServers);
     stunClients = Map.copyOf(stunClients);
     tcpForwards = Map.copyOf(tcpForwards);
     uplinks = Set.copyOf(uplinks);

@@ -3,8 +3,8 @@
 package io.selvedge.paths;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record PeerIkeSas(List<IkeSa> planned, List<IkeSa> unplanned) {
   private static final long NONE = 0;
 
-  public static PeerIkeSas with(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
+  public static PeerIkeSas with(PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed) {
     var connection = peer.connection();
     var planned = new ArrayList<IkeSa>();
     var unplanned = new ArrayList<IkeSa>();

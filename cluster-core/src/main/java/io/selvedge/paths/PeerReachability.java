@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.model.Subject;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import java.util.List;
 import java.util.Map;
@@ -23,16 +23,17 @@ import org.jspecify.annotations.Nullable;
  *     connects
  */
 public record PeerReachability(
-    SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> observedEndpoints) {
+    SortedSet<RecordSubjectId> peers,
+    SortedMap<RecordSubjectId, ObservedEndpoint> observedEndpoints) {
   public PeerReachability {
     peers = new TreeSet<>(peers);
     observedEndpoints = new TreeMap<>(observedEndpoints);
   }
 
   public static PeerReachability of(
-      Plan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
-    var peers = new TreeSet<Subject>();
-    var observedEndpoints = new TreeMap<Subject, ObservedEndpoint>();
+      NodeNetworkPlan plan, IkeSaAndRouteSnapshot observed, Map<String, PeerPath> paths) {
+    var peers = new TreeSet<RecordSubjectId>();
+    var observedEndpoints = new TreeMap<RecordSubjectId, ObservedEndpoint>();
     for (var peer : plan.peers().values()) {
       var path = paths.get(peer.name());
       if (path != null && path.state() == PeerPath.State.UP) {
@@ -50,9 +51,9 @@ public record PeerReachability(
    * Returns the endpoint from which a peer connects, or null if it is not known. Only a connector
    * observes endpoints, because it accepts tunnels from any address.
    */
-  private static @Nullable ObservedEndpoint endpoint(PeerPlan peer, List<IkeSa> sas) {
+  private static @Nullable ObservedEndpoint endpoint(PeerTunnelPlan peer, List<IkeSa> sas) {
     var connection = peer.connection();
-    if (peer.kind() != PeerPlan.PeeringReason.CONNECTOR
+    if (peer.kind() != PeerTunnelPlan.PeeringReason.CONNECTOR
         || connection == null
         || connection.initiator()) {
       return null;

@@ -22,7 +22,7 @@ public record RemoteClusterPath(
     @Nullable String via,
     @Nullable String problem,
     List<Tunnel> tunnels,
-    List<RemoteEdgePath> edges) {
+    List<RemoteClusterEdgePath> edges) {
 
   public RemoteClusterPath {
     tunnels = List.copyOf(tunnels);
@@ -30,7 +30,7 @@ public record RemoteClusterPath(
   }
 
   /** Returns a copy with those of the given paths that lead to this cluster. */
-  public RemoteClusterPath withEdges(List<RemoteEdgePath> all) {
+  public RemoteClusterPath withEdges(List<RemoteClusterEdgePath> all) {
     var own = all.stream().filter(each -> each.edge().cluster().equals(name)).toList();
     return new RemoteClusterPath(name, route, via, problem, tunnels, own);
   }

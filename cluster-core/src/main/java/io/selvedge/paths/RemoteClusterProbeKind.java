@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.KernelIpResource;
 
 /** The kinds of probes that a connector sends to the control addresses of remote connectors. */
 public enum RemoteClusterProbeKind {
@@ -11,7 +11,7 @@ public enum RemoteClusterProbeKind {
   /** Probes a tunnel between the host and a member that share no Community. */
   SLOW(1_000, 4_500, 0),
   /** Probes the path to another member through a connector of the host. */
-  RELAYED(200, 1_300, IpResource.PROBE_TOS);
+  RELAYED(200, 1_300, KernelIpResource.PROBE_TOS);
 
   /** The shortest timeout of one probe. */
   public static final int TIMEOUT_MILLIS = 1_000;

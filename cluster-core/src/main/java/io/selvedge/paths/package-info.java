@@ -3,8 +3,8 @@
 /**
  * Defines the values that path selection uses: observed IKE SAs, probe results, actions and the
  * current path to each peer. The subpackages contain the logic, with {@link
- * io.selvedge.paths.select.PathSelector} as the entry point. None of these packages uses Akka, a
- * clock, I/O or randomness.
+ * io.selvedge.paths.select.TunnelPathSelector} as the entry point. None of these packages uses
+ * Akka, a clock, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.paths;

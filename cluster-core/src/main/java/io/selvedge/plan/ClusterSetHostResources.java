@@ -3,23 +3,23 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.FilterResource.AllowedOverlaySender;
-import io.selvedge.plan.FilterResource.CommunityCidr;
-import io.selvedge.plan.FilterResource.CommunityCidr.Side;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.IpResource.Rule;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.KernelIpResource.Rule;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PacketFilterResource.AllowedOverlaySender;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr.Side;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -43,17 +43,17 @@ final class ClusterSetHostResources {
   private static final List<Cidr> ANY_SOURCE = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
   private final ClusterSetPlanner.Inputs in;
-  private final ClusterSetView set;
+  private final TrustedClusterSetView set;
   private final HostNetworkSettings config;
   private final boolean otherCni;
 
   /** The resources that are being planned, until they move to the maps below. */
-  private final Map<String, PlannedResource<IpResource>> ip = new TreeMap<>();
+  private final Map<String, PlannedHostResource<KernelIpResource>> ip = new TreeMap<>();
 
-  private final Map<String, PlannedResource<FilterResource>> filter = new TreeMap<>();
-  private final PerNodeEntryUnion<String, PlannedResource<IpResource>> allIp;
-  private final PerNodeEntryUnion<String, PlannedResource<FilterResource>> allFilter;
-  private PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> grants =
+  private final Map<String, PlannedHostResource<PacketFilterResource>> filter = new TreeMap<>();
+  private final PerNodeMapMerger<String, PlannedHostResource<KernelIpResource>> allIp;
+  private final PerNodeMapMerger<String, PlannedHostResource<PacketFilterResource>> allFilter;
+  private PersistentSortedMap<RecordSubjectId, TrustedPayload<NodeGrant>> grants =
       PersistentSortedMap.empty();
   private final SortedMap<Cidr, List<IpAddress>> connectorsByPrefix = new TreeMap<>();
 
@@ -65,7 +65,7 @@ final class ClusterSetHostResources {
     this.set = in.set();
     var own = in.own();
     var cloud = in.settings().cloud();
-    this.otherCni = BaseNodePlan.usesOtherCni(cloud, own, hostConfig);
+    this.otherCni = PeerIndependentNodePlan.usesOtherCni(cloud, own, hostConfig);
     this.config = otherCni && cloud.cni() == Cni.CALICO ? hostConfig.forCalico() : hostConfig;
     var home = set.own();
     if (own != null && home != null) {
@@ -78,14 +78,14 @@ final class ClusterSetHostResources {
       }
     }
     failClosed();
-    allIp = new PerNodeEntryUnion<>(ip);
-    allFilter = new PerNodeEntryUnion<>(filter);
+    allIp = new PerNodeMapMerger<>(ip);
+    allFilter = new PerNodeMapMerger<>(filter);
     ip.clear();
     filter.clear();
   }
 
   /** Replans the local nodes whose grants have changed. Only a connector plans any. */
-  void update(PersistentSortedMap<Subject, TrustedPayload<NodeGrant>> newGrants) {
+  void update(PersistentSortedMap<RecordSubjectId, TrustedPayload<NodeGrant>> newGrants) {
     var own = in.own();
     var home = set.own();
     if (own == null || home == null || !own.isConnector()) {
@@ -106,16 +106,16 @@ final class ClusterSetHostResources {
     grants = newGrants;
   }
 
-  PersistentSortedMap<String, PlannedResource<IpResource>> ip() {
+  PersistentSortedMap<String, PlannedHostResource<KernelIpResource>> ip() {
     return allIp.union();
   }
 
-  PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
+  PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> filter() {
     return allFilter.union();
   }
 
   boolean hasOverlay() {
-    return ip().containsKey(IpResource.OverlayDevice.BETWEEN_CLUSTERS.key());
+    return ip().containsKey(KernelIpResource.OverlayDevice.BETWEEN_CLUSTERS.key());
   }
 
   /** Returns the addresses that this node rewrites in the overlay, or null if there are none. */
@@ -128,9 +128,9 @@ final class ClusterSetHostResources {
   }
 
   /** Returns the cloud plan with the routes and the NAT that another CNI plugin requires. */
-  CloudAccessPlan addTo(CloudAccessPlan cloud) {
+  CloudEdgeAccessPlan addTo(CloudEdgeAccessPlan cloud) {
     return otherCni
-        ? new CloudAccessPlan(
+        ? new CloudEdgeAccessPlan(
             cloud.gateways(),
             cloud.connectorAddresses(),
             cloud.connectorsByPrefix(),
@@ -140,21 +140,21 @@ final class ClusterSetHostResources {
   }
 
   private void failClosed() {
-    var reason = new PlanReason("fail closed: other clusters need a tunnel", List.of());
+    var reason = new PlanEntryExplanation("fail closed: other clusters need a tunnel", List.of());
     // Other clusters know this cluster's pods by their exposed addresses, and may pass them on.
-    var blocked = Immutable.union(set.remoteCidrs(), in.exposed());
+    var blocked = ImmutableCopies.union(set.remoteCidrs(), in.exposed());
     var remote = config.supported(blocked);
-    remote.forEach(cidr -> add(new FilterResource.RemoteClusterCidr(cidr), reason));
+    remote.forEach(cidr -> add(new PacketFilterResource.RemoteClusterCidr(cidr), reason));
     for (var cidr :
         Stream.concat(remote.stream(), Stream.of(ClusterSetAdmission.CONTROL_RANGE)).toList()) {
       add(Route.unreachable(cidr), reason);
       // A cloud agent's packets leave through the other CNI plugin. The connector filters
       // them.
       if (!cidr.overlapsAny(connectorsByPrefix.keySet())) {
-        add(new FilterResource.ClusterCidr(cidr), reason);
+        add(new PacketFilterResource.ClusterCidr(cidr), reason);
       }
       if (!otherCni) {
-        add(new IpResource.ForeignRuleBypass(cidr), reason);
+        add(new KernelIpResource.ForeignRuleBypass(cidr), reason);
         add(Rule.toMain(cidr, HostNetworkSettings.LAST_PRIORITY), reason);
       }
     }
@@ -167,7 +167,7 @@ final class ClusterSetHostResources {
           community, Cidr.intersection(own.podCidrs(), home.podCidrs(community)), own, home);
     }
     if (!families.isEmpty()) {
-      var reason = new PlanReason("is in a shared Community", home.records());
+      var reason = new PlanEntryExplanation("is in a shared Community", home.records());
       addOverlay(reason);
       in.connectors()
           .values()
@@ -182,7 +182,7 @@ final class ClusterSetHostResources {
       communities.forEach(community -> prefixes.addAll(partner.podCidrs(community)));
       var connectors = connectorsTo(partner.name());
       var reason =
-          new PlanReason(
+          new PlanEntryExplanation(
               "cluster %s is reachable only through a connector".formatted(partner.name()),
               partner.records());
       for (var prefix : config.supported(Cidr.merged(prefixes))) {
@@ -209,11 +209,12 @@ final class ClusterSetHostResources {
   }
 
   private void planConnector(NodeGrant own, TrustedMemberCluster home) {
-    var reason = new PlanReason("a connector links its cluster to other clusters", home.records());
+    var reason =
+        new PlanEntryExplanation("a connector links its cluster to other clusters", home.records());
     home.connectors().stream()
         .filter(each -> each.name().equals(own.name()) && each.ikeKey().equals(own.ikeKey()))
         .map(home.admission()::controlAddress)
-        .forEach(address -> add(new IpResource.Address(address, config.ownDevice()), reason));
+        .forEach(address -> add(new KernelIpResource.Address(address, config.ownDevice()), reason));
     for (var community : home.admission().communities().keySet()) {
       allowPartners(community, home.podCidrs(community), own, home);
     }
@@ -239,7 +240,8 @@ final class ClusterSetHostResources {
   private void addLocalNode(
       NodeGrant grant, String record, NodeGrant own, TrustedMemberCluster home) {
     var reason =
-        new PlanReason("node %s uses the overlay".formatted(grant.name()), List.of(record));
+        new PlanEntryExplanation(
+            "node %s uses the overlay".formatted(grant.name()), List.of(record));
     boolean hasPods =
         !in.settings().cloud().usesForeignCni(grant) && !communitiesOf(grant, home).isEmpty();
     if (grant.isConnector()) {
@@ -266,7 +268,8 @@ final class ClusterSetHostResources {
       set.partners().forEach(partner -> sources.addAll(partner.published().podCidrs()));
       set.partners().forEach(partner -> sources.add(partner.admission().controlCidr()));
     }
-    var reason = new PlanReason("a connector of cluster " + remote.name(), remote.records());
+    var reason =
+        new PlanEntryExplanation("a connector of cluster " + remote.name(), remote.records());
     remote
         .connectors()
         .forEach(each -> allowSender(remote.admission().controlAddress(each), sources, reason));
@@ -292,7 +295,7 @@ final class ClusterSetHostResources {
             community,
             Side.RELAYED,
             podCidrs(community, clusters),
-            new PlanReason("relays shared Community " + community, List.of()));
+            new PlanEntryExplanation("relays shared Community " + community, List.of()));
       }
     });
   }
@@ -305,7 +308,7 @@ final class ClusterSetHostResources {
   private void allowPartners(
       String community, SortedSet<Cidr> local, NodeGrant own, TrustedMemberCluster home) {
     var remote = podCidrs(community, set.partners());
-    var reason = new PlanReason("shared Community " + community, home.records());
+    var reason = new PlanEntryExplanation("shared Community " + community, home.records());
     var relayed = new TreeSet<Cidr>();
     for (var prefix : local) {
       if (Stream.concat(own.podCidrs().stream(), in.settings().cloud().pods().stream())
@@ -322,7 +325,7 @@ final class ClusterSetHostResources {
   }
 
   private void addMembers(
-      String community, Side side, SortedSet<Cidr> prefixes, PlanReason reason) {
+      String community, Side side, SortedSet<Cidr> prefixes, PlanEntryExplanation reason) {
     for (var prefix : config.supported(prefixes)) {
       if (side != Side.REMOTE) {
         families.add(prefix.isV6());
@@ -331,7 +334,7 @@ final class ClusterSetHostResources {
     }
   }
 
-  private void allow(Cidr here, SortedSet<Cidr> there, PlanReason reason) {
+  private void allow(Cidr here, SortedSet<Cidr> there, PlanEntryExplanation reason) {
     for (var other : there) {
       if (here.hasFamilyOf(other) && config.supports(here)) {
         families.add(here.isV6());
@@ -341,7 +344,8 @@ final class ClusterSetHostResources {
     }
   }
 
-  private void allowSender(IpAddress sender, Collection<Cidr> sources, PlanReason reason) {
+  private void allowSender(
+      IpAddress sender, Collection<Cidr> sources, PlanEntryExplanation reason) {
     for (var source : Cidr.merged(sources)) {
       if (families.contains(source.isV6()) || source.overlaps(ClusterSetAdmission.CONTROL_RANGE)) {
         add(new AllowedOverlaySender(sender, source), reason);
@@ -349,13 +353,13 @@ final class ClusterSetHostResources {
     }
   }
 
-  private void addOverlay(PlanReason reason) {
-    add(IpResource.OverlayDevice.BETWEEN_CLUSTERS, reason);
-    add(new IpResource.DeviceForwarding(HostNetworkSettings.OVERLAY_DEVICE), reason);
+  private void addOverlay(PlanEntryExplanation reason) {
+    add(KernelIpResource.OverlayDevice.BETWEEN_CLUSTERS, reason);
+    add(new KernelIpResource.DeviceForwarding(HostNetworkSettings.OVERLAY_DEVICE), reason);
     // A host without IPv6 pods may still relay IPv6 between members.
     if (families.contains(true)) {
       add(HostNetworkSettings.FORWARDING_V6, reason);
-      add(BaseNodePlan.pathRule(true), reason);
+      add(PeerIndependentNodePlan.pathRule(true), reason);
     }
   }
 
@@ -373,11 +377,11 @@ final class ClusterSetHostResources {
     return RemoteClusterPathPlanner.communities(node, home);
   }
 
-  private void add(IpResource resource, PlanReason reason) {
-    ip.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+  private void add(KernelIpResource resource, PlanEntryExplanation reason) {
+    ip.putIfAbsent(resource.key(), new PlannedHostResource<>(resource, reason));
   }
 
-  private void add(FilterResource resource, PlanReason reason) {
-    filter.putIfAbsent(resource.key(), new PlannedResource<>(resource, reason));
+  private void add(PacketFilterResource resource, PlanEntryExplanation reason) {
+    filter.putIfAbsent(resource.key(), new PlannedHostResource<>(resource, reason));
   }
 }

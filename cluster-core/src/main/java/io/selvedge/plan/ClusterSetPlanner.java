@@ -5,12 +5,12 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.FixedRules;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.plan.PacketFilterResource.FixedRules;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -26,9 +26,9 @@ final class ClusterSetPlanner {
 
   private @Nullable Inputs inputs;
   private @Nullable ClusterSetHostResources resources;
-  private @Nullable Plan result;
-  private IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
-  private IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
+  private @Nullable NodeNetworkPlan result;
+  private IncrementalMapUnion<KernelIpResource> ip = new IncrementalMapUnion<>();
+  private IncrementalMapUnion<PacketFilterResource> filter = new IncrementalMapUnion<>();
 
   /**
    * The parts of a view on which the resources depend, apart from the grants of the local nodes.
@@ -39,26 +39,26 @@ final class ClusterSetPlanner {
    *     connectors through another CNI plugin
    */
   record Inputs(
-      Subject self,
-      ClusterSetView set,
+      RecordSubjectId self,
+      TrustedClusterSetView set,
       SortedSet<Cidr> exposed,
       FabricSettings settings,
       @Nullable NodeGrant own,
-      SortedMap<Subject, TrustedPayload<NodeGrant>> connectors,
-      SortedMap<Subject, RemoteClusterRoutes> routes) {}
+      SortedMap<RecordSubjectId, TrustedPayload<NodeGrant>> connectors,
+      SortedMap<RecordSubjectId, RemoteClusterRoutes> routes) {}
 
   ClusterSetPlanner(HostNetworkSettings config) {
     this.config = config;
   }
 
   /** Returns the plan with the resources for other clusters, or the same plan if there are none. */
-  Plan addTo(Plan plan, View view) {
+  NodeNetworkPlan addTo(NodeNetworkPlan plan, TrustedFabricView view) {
     var settings = view.fabricSettings();
     if (settings == null || !view.clusterSet().failsClosed()) {
       reset();
       return plan;
     }
-    var routes = new TreeMap<Subject, RemoteClusterRoutes>();
+    var routes = new TreeMap<RecordSubjectId, RemoteClusterRoutes>();
     if (!plan.cloud().connectorAddresses().isEmpty()) {
       settings
           .connectors()
@@ -94,20 +94,20 @@ final class ClusterSetPlanner {
       inputs = null;
       resources = null;
       result = null;
-      ip = new IncrementalResourceUnion<>();
-      filter = new IncrementalResourceUnion<>();
+      ip = new IncrementalMapUnion<>();
+      filter = new IncrementalMapUnion<>();
     }
   }
 
-  private Plan merge(Plan plan, ClusterSetHostResources added) {
+  private NodeNetworkPlan merge(NodeNetworkPlan plan, ClusterSetHostResources added) {
     var allFilter = filter.of(plan.filter(), added.filter());
-    for (var planned : Plan.ofType(plan.filter(), FixedRules.class)) {
+    for (var planned : NodeNetworkPlan.ofType(plan.filter(), FixedRules.class)) {
       if (planned.resource() instanceof FixedRules rules) {
         var extended = rules.inClusterSet(added.hasOverlay(), added.translation());
         allFilter =
             allFilter
                 .with(rules.key(), null)
-                .with(extended.key(), new PlannedResource<>(extended, planned.reason()));
+                .with(extended.key(), new PlannedHostResource<>(extended, planned.reason()));
       }
     }
     return plan.with(ip.of(plan.ip(), added.ip()), allFilter, added.addTo(plan.cloud()));

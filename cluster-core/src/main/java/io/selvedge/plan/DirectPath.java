@@ -4,10 +4,10 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.PeerPlan.PathType;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.PeerTunnelPlan.PathType;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param addresses the underlay addresses of the responder, in order of preference
  */
 record DirectPath(
-    PathType via, Subject initiator, List<IpAddress> addresses, int port, PlanReason reason) {
+    PathType via,
+    RecordSubjectId initiator,
+    List<IpAddress> addresses,
+    int port,
+    PlanEntryExplanation reason) {
 
   /**
    * A node of any cluster, as nodes at other sites reach it.
@@ -30,13 +34,13 @@ record DirectPath(
    * @param records the records from which the addresses are taken
    */
   record NodePublicEndpoint(
-      Subject node,
+      RecordSubjectId node,
       String name,
       List<IpAddress> addresses,
       int port,
       List<String> records,
       @Nullable TrustedPayload<NatMapping> mapping) {
-    static NodePublicEndpoint of(TunnelEnd end) {
+    static NodePublicEndpoint of(TunnelEndpointNode end) {
       var grant = end.payload();
       var seen = end.observation();
       boolean observed = seen != null && grant.reachablePort() == 0 && !seen.payload().behindNat();
@@ -59,7 +63,7 @@ record DirectPath(
     }
 
     private DirectPath from(NodePublicEndpoint initiator, String why) {
-      var at = Texts.join(", ", addresses);
+      var at = TextFormatting.join(", ", addresses);
       var rule =
           "%s is reachable at %s%s; %s".formatted(name, at, port == 0 ? "" : " port " + port, why);
       return new DirectPath(
@@ -67,12 +71,12 @@ record DirectPath(
           initiator.node(),
           addresses,
           port == 0 ? IpsecResource.Connection.IKE_PORT : port,
-          new PlanReason(rule, records));
+          new PlanEntryExplanation(rule, records));
     }
   }
 
   /** Returns the path with hole punching between two nodes of different sites, or null. */
-  static @Nullable DirectPath withHolePunching(TunnelEnd a, TunnelEnd b) {
+  static @Nullable DirectPath withHolePunching(TunnelEndpointNode a, TunnelEndpointNode b) {
     return a.payload().site().equals(b.payload().site())
         ? null
         : withHolePunching(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
@@ -109,7 +113,7 @@ record DirectPath(
         (aInitiates ? a : b).node(),
         List.of(at.address()),
         at.port(),
-        new PlanReason(rule, records));
+        new PlanEntryExplanation(rule, records));
   }
 
   private static int portUnpredictability(NatMapping mapping) {
@@ -120,7 +124,7 @@ record DirectPath(
    * Returns the best direct path without hole punching, or null if there is none, for example
    * because both nodes are behind NAT.
    */
-  static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
+  static @Nullable DirectPath between(TunnelEndpointNode a, TunnelEndpointNode b) {
     if (!a.payload().site().equals(b.payload().site())) {
       return toPublicEnd(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
     }
@@ -146,13 +150,13 @@ record DirectPath(
     return end.name() + " is behind NAT";
   }
 
-  private static @Nullable DirectPath onLan(TunnelEnd low, TunnelEnd high) {
+  private static @Nullable DirectPath onLan(TunnelEndpointNode low, TunnelEndpointNode high) {
     var endpoint = high.endpoint();
     if (endpoint == null || endpoint.payload().addresses().isEmpty()) {
       return null;
     }
     var reason =
-        new PlanReason(
+        new PlanEntryExplanation(
             "both are on the LAN of site " + high.payload().site(),
             List.of(high.grant().record(), endpoint.record()));
     return new DirectPath(

@@ -119,13 +119,15 @@ public record HostNetworkSettings(
    */
   public static final int PROBE_TABLE = 222;
 
-  /** The routing table that contains the {@link IpResource.Route#edge} routes to edge pods. */
+  /**
+   * The routing table that contains the {@link KernelIpResource.Route#edge} routes to edge pods.
+   */
   public static final int EDGE_TABLE = 223;
 
   /** The routing table that contains the routes to peers through the selected uplink. */
   public static final int UPLINK_TABLE = 224;
 
-  /** The routing table that contains the {@link IpResource.Route#inboundOverlay} routes. */
+  /** The routing table that contains the {@link KernelIpResource.Route#inboundOverlay} routes. */
   public static final int INBOUND_OVERLAY_TABLE = 225;
 
   /** The routing table in which a connector finds the nodes that use other connectors. */
@@ -186,17 +188,17 @@ public record HostNetworkSettings(
    * The sysctls that every node needs in order to forward pod traffic: IPv4 forwarding on, reverse
    * path filtering and ICMP redirects off.
    */
-  static final List<IpResource.Sysctl> SYSCTLS =
+  static final List<KernelIpResource.Sysctl> SYSCTLS =
       List.of(
-          new IpResource.Sysctl("net.ipv4.ip_forward", "1"),
-          new IpResource.Sysctl("net.ipv4.conf.all.rp_filter", "0"),
-          new IpResource.Sysctl("net.ipv4.conf.default.rp_filter", "0"),
-          new IpResource.Sysctl("net.ipv4.conf.all.send_redirects", "0"),
-          new IpResource.Sysctl("net.ipv4.conf.default.send_redirects", "0"));
+          new KernelIpResource.Sysctl("net.ipv4.ip_forward", "1"),
+          new KernelIpResource.Sysctl("net.ipv4.conf.all.rp_filter", "0"),
+          new KernelIpResource.Sysctl("net.ipv4.conf.default.rp_filter", "0"),
+          new KernelIpResource.Sysctl("net.ipv4.conf.all.send_redirects", "0"),
+          new KernelIpResource.Sysctl("net.ipv4.conf.default.send_redirects", "0"));
 
   /** The sysctl that enables IPv6 forwarding. It is planned only if pods use IPv6. */
-  static final IpResource.Sysctl FORWARDING_V6 =
-      new IpResource.Sysctl("net.ipv6.conf.all.forwarding", "1");
+  static final KernelIpResource.Sysctl FORWARDING_V6 =
+      new KernelIpResource.Sysctl("net.ipv6.conf.all.forwarding", "1");
 
   /**
    * Returns the routing table number of an uplink. It is derived from the device name, so it does
@@ -207,9 +209,9 @@ public record HostNetworkSettings(
   }
 
   /** Returns whether a route with Selvedge's protocol number is of a kind that plans contain. */
-  public static boolean isPlanRoute(IpResource.Route route) {
+  public static boolean isPlanRoute(KernelIpResource.Route route) {
     return switch (route.table()) {
-      case IpResource.MAIN_TABLE -> route.device() != null || route.failsClosed();
+      case KernelIpResource.MAIN_TABLE -> route.device() != null || route.failsClosed();
       case EDGE_TABLE, INBOUND_OVERLAY_TABLE, FORWARDING_TABLE, CONNECTOR_TABLE -> true;
       default -> route.metric() == UPLINK_METRIC;
     };

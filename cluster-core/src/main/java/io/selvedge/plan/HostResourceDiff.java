@@ -17,8 +17,8 @@ import java.util.TreeMap;
  * @param remove the resources that exist but are not planned, sorted by key
  * @param add the resources that are planned but do not exist, sorted by key
  */
-public record HostResourceDiff<R extends HostResource>(
-    List<HostResource> remove, List<PlannedResource<R>> add) {
+public record HostResourceDiff<R extends HostNetworkResource>(
+    List<HostNetworkResource> remove, List<PlannedHostResource<R>> add) {
 
   public HostResourceDiff {
     remove = List.copyOf(remove);
@@ -26,11 +26,12 @@ public record HostResourceDiff<R extends HostResource>(
   }
 
   /** Compares the observed resources with the desired resources by their keys. */
-  public static <R extends HostResource> HostResourceDiff<R> between(
-      Collection<? extends HostResource> observed, SortedMap<String, PlannedResource<R>> desired) {
-    var unplanned = new HashMap<String, HostResource>();
+  public static <R extends HostNetworkResource> HostResourceDiff<R> between(
+      Collection<? extends HostNetworkResource> observed,
+      SortedMap<String, PlannedHostResource<R>> desired) {
+    var unplanned = new HashMap<String, HostNetworkResource>();
     observed.forEach(each -> unplanned.put(each.key(), each));
-    var add = new ArrayList<PlannedResource<R>>();
+    var add = new ArrayList<PlannedHostResource<R>>();
     desired.forEach((key, planned) -> {
       if (unplanned.remove(key) == null) {
         add.add(planned);
@@ -42,7 +43,7 @@ public record HostResourceDiff<R extends HostResource>(
   /** Returns the resources of one type that must be added. */
   public <T> List<T> added(Class<T> type) {
     return add.stream()
-        .map(PlannedResource::resource)
+        .map(PlannedHostResource::resource)
         .filter(type::isInstance)
         .map(type::cast)
         .toList();

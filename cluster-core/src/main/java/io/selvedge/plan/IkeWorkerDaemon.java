@@ -49,8 +49,8 @@ public record IkeWorkerDaemon(int number) {
   }
 
   /** Returns whether the plan belongs to a connector that runs IKE workers. */
-  public static boolean areEnabled(Plan plan) {
-    return plan.ip().containsKey(new IpResource.DeviceForwarding(DEVICES.getLast()).key());
+  public static boolean areEnabled(NodeNetworkPlan plan) {
+    return plan.ip().containsKey(new KernelIpResource.DeviceForwarding(DEVICES.getLast()).key());
   }
 
   /** Returns the worker's UDP port for IKE and ESP. */
@@ -72,11 +72,11 @@ public record IkeWorkerDaemon(int number) {
   }
 
   /**
-   * Returns the resources from {@link Plan#relay} that this worker loads, or an empty map if the
-   * plan does not use workers.
+   * Returns the resources from {@link NodeNetworkPlan#relay} that this worker loads, or an empty
+   * map if the plan does not use workers.
    */
-  public SortedMap<String, PlannedResource<IpsecResource>> resources(Plan plan) {
-    var resources = new TreeMap<String, PlannedResource<IpsecResource>>();
+  public SortedMap<String, PlannedHostResource<IpsecResource>> resources(NodeNetworkPlan plan) {
+    var resources = new TreeMap<String, PlannedHostResource<IpsecResource>>();
     if (areEnabled(plan)) {
       resources.putAll(PersistentSortedMap.withPrefix(plan.relay(), "key "));
       for (var peers : List.of(plan.peers(), plan.assignment().unassigned())) {

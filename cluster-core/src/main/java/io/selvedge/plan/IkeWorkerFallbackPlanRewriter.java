@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.ArrayList;
 import java.util.Set;
 
@@ -17,8 +17,8 @@ public final class IkeWorkerFallbackPlanRewriter {
    * Returns the plan with the tunnels to the given connectors addressed to their main IKE daemons
    * instead of their workers. Returns the same plan if none of these tunnels uses a worker.
    */
-  public static Plan of(Plan plan, Set<Subject> connectors) {
-    var moved = new ArrayList<PeerPlan>();
+  public static NodeNetworkPlan of(NodeNetworkPlan plan, Set<RecordSubjectId> connectors) {
+    var moved = new ArrayList<PeerTunnelPlan>();
     for (var connector : connectors) {
       var peer = plan.peers().get(connector);
       var connection = peer == null ? null : peer.toMainDaemon();

@@ -5,12 +5,12 @@ package io.selvedge.plan;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.FabricViewChangeTracker.Changes;
 import io.selvedge.plan.IpsecResource.LocalPrivateKey;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.ViewDiff.Changes;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -28,42 +28,47 @@ import org.jspecify.annotations.Nullable;
  * plans can share them.
  */
 final class IncrementalPeerPlanner {
-  private final Subject self;
+  private final RecordSubjectId self;
   private final HostNetworkSettings config;
-  private final Map<Subject, CachedPeer> cache = new HashMap<>();
-  private PersistentSortedMap<Subject, PeerPlan> plans = PersistentSortedMap.empty();
-  private PersistentSortedMap<Subject, PeerPlan> unassigned = PersistentSortedMap.empty();
-  private PerNodeEntryUnion<String, PlannedResource<IpResource>> forwarding =
-      new PerNodeEntryUnion<>();
-  private PerNodeEntryUnion<String, PlannedResource<FilterResource>> endToEnd =
-      new PerNodeEntryUnion<>();
-  private final Map<IkeDaemon, PersistentSortedMap<String, PlannedResource<IpsecResource>>>
+  private final Map<RecordSubjectId, CachedPeer> cache = new HashMap<>();
+  private PersistentSortedMap<RecordSubjectId, PeerTunnelPlan> plans = PersistentSortedMap.empty();
+  private PersistentSortedMap<RecordSubjectId, PeerTunnelPlan> unassigned =
+      PersistentSortedMap.empty();
+  private PerNodeMapMerger<String, PlannedHostResource<KernelIpResource>> forwarding =
+      new PerNodeMapMerger<>();
+  private PerNodeMapMerger<String, PlannedHostResource<PacketFilterResource>> endToEnd =
+      new PerNodeMapMerger<>();
+  private final Map<IkeDaemon, PersistentSortedMap<String, PlannedHostResource<IpsecResource>>>
       resources = new EnumMap<>(IkeDaemon.class);
   private @Nullable TrustedPayload<NodeGrant> own;
   private @Nullable TrustedPayload<FabricSettings> settings;
 
-  IncrementalPeerPlanner(Subject self, HostNetworkSettings config) {
+  IncrementalPeerPlanner(RecordSubjectId self, HostNetworkSettings config) {
     this.self = self;
     this.config = config;
   }
 
   /** All inputs on which the plan for one peer depends. */
   private record Inputs(
-      Peering peering, TunnelEnd here, TunnelEnd there, TrustedPayload<FabricSettings> settings) {}
+      NodePeerRelationship peering,
+      TunnelEndpointNode here,
+      TunnelEndpointNode there,
+      TrustedPayload<FabricSettings> settings) {}
 
   /** A planned IKE connection with its resource key. */
-  private record KeyedConnection(String key, PlannedResource<IpsecResource> connection) {
-    static @Nullable KeyedConnection of(PeerPlan plan) {
+  private record KeyedConnection(String key, PlannedHostResource<IpsecResource> connection) {
+    static @Nullable KeyedConnection of(PeerTunnelPlan plan) {
       var connection = plan.connection();
       return connection == null
           ? null
-          : new KeyedConnection(connection.key(), new PlannedResource<>(connection, plan.reason()));
+          : new KeyedConnection(
+              connection.key(), new PlannedHostResource<>(connection, plan.reason()));
     }
   }
 
   /** The cached plan for a peer, with the inputs from which it was computed. */
-  private record CachedPeer(Inputs inputs, PeerPlan plan, @Nullable KeyedConnection keyed) {
-    static CachedPeer of(Inputs inputs, PeerPlan plan) {
+  private record CachedPeer(Inputs inputs, PeerTunnelPlan plan, @Nullable KeyedConnection keyed) {
+    static CachedPeer of(Inputs inputs, PeerTunnelPlan plan) {
       return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
     }
 
@@ -76,37 +81,38 @@ final class IncrementalPeerPlanner {
     }
   }
 
-  PersistentSortedMap<Subject, PeerPlan> plans() {
+  PersistentSortedMap<RecordSubjectId, PeerTunnelPlan> plans() {
     return plans;
   }
 
   /** Returns the {@link ConnectorAssignment#unassigned} peers. */
-  PersistentSortedMap<Subject, PeerPlan> unassigned() {
+  PersistentSortedMap<RecordSubjectId, PeerTunnelPlan> unassigned() {
     return unassigned;
   }
 
   /** Returns the routes with which a connector forwards packets to other connectors. */
-  PersistentSortedMap<String, PlannedResource<IpResource>> forwardingRoutes() {
+  PersistentSortedMap<String, PlannedHostResource<KernelIpResource>> forwardingRoutes() {
     return forwarding.union();
   }
 
-  /** Returns the {@link FilterResource.EndToEndCidr}s of all peers. */
-  PersistentSortedMap<String, PlannedResource<FilterResource>> endToEndCidrs() {
+  /** Returns the {@link PacketFilterResource.EndToEndCidr}s of all peers. */
+  PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> endToEndCidrs() {
     return endToEnd.union();
   }
 
-  private static Map<String, PlannedResource<FilterResource>> cidrsOf(@Nullable PeerPlan tunnel) {
+  private static Map<String, PlannedHostResource<PacketFilterResource>> cidrsOf(
+      @Nullable PeerTunnelPlan tunnel) {
     return tunnel == null
         ? Map.of()
-        : Plan.byKey(
+        : NodeNetworkPlan.byKey(
             tunnel.routes().stream()
                 .map(route ->
-                    new PlannedResource<FilterResource>(
-                        new FilterResource.EndToEndCidr(route.to()), tunnel.reason()))
+                    new PlannedHostResource<PacketFilterResource>(
+                        new PacketFilterResource.EndToEndCidr(route.to()), tunnel.reason()))
                 .toList());
   }
 
-  PersistentSortedMap<String, PlannedResource<IpsecResource>> resources(IkeDaemon daemon) {
+  PersistentSortedMap<String, PlannedHostResource<IpsecResource>> resources(IkeDaemon daemon) {
     return resources.getOrDefault(daemon, PersistentSortedMap.empty());
   }
 
@@ -114,29 +120,29 @@ final class IncrementalPeerPlanner {
     cache.clear();
     plans = PersistentSortedMap.empty();
     unassigned = PersistentSortedMap.empty();
-    forwarding = new PerNodeEntryUnion<>();
-    endToEnd = new PerNodeEntryUnion<>();
+    forwarding = new PerNodeMapMerger<>();
+    endToEnd = new PerNodeMapMerger<>();
     resources.clear();
     own = null;
     settings = null;
   }
 
   void update(
-      View view,
+      TrustedFabricView view,
       TrustedPayload<FabricSettings> settings,
       TrustedPayload<NodeGrant> own,
       Changes changes) {
-    var resolver = new PeeringResolver(self, own.payload(), view, settings.payload());
+    var resolver = new TunnelPeerResolver(self, own.payload(), view, settings.payload());
     boolean replanAll =
         !own.equals(this.own) || !settings.equals(this.settings) || resolver.isAffectedBy(changes);
     var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
     toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
     var here =
-        new TunnelEnd(
+        new TunnelEndpointNode(
             self, own, view.endpoint(self), view.observation(self), view.mapping(self), List.of());
 
     var planner = new TunnelPlanner(settings, config);
-    var updates = new TreeMap<Subject, @Nullable CachedPeer>();
+    var updates = new TreeMap<RecordSubjectId, @Nullable CachedPeer>();
     toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
     apply(updates, own);
     for (var node : toReplan) {
@@ -154,11 +160,11 @@ final class IncrementalPeerPlanner {
 
   private void replan(
       TunnelPlanner planner,
-      Subject node,
-      @Nullable Peering peering,
-      TunnelEnd here,
-      View view,
-      SortedMap<Subject, @Nullable CachedPeer> updates) {
+      RecordSubjectId node,
+      @Nullable NodePeerRelationship peering,
+      TunnelEndpointNode here,
+      TrustedFabricView view,
+      SortedMap<RecordSubjectId, @Nullable CachedPeer> updates) {
     var known = cache.get(node);
     if (peering == null) {
       if (known != null) {
@@ -166,12 +172,16 @@ final class IncrementalPeerPlanner {
       }
       return;
     }
-    boolean needsEndpoints = peering.kind() != PeerPlan.PeeringReason.CONNECTOR;
+    boolean needsEndpoints = peering.kind() != PeerTunnelPlan.PeeringReason.CONNECTOR;
     var inputs =
         new Inputs(
             peering,
-            needsEndpoints ? here : new TunnelEnd(self, here.grant(), null, null, null, List.of()),
-            needsEndpoints ? TunnelEnd.of(view, node) : TunnelEnd.withoutEndpoints(view, node),
+            needsEndpoints
+                ? here
+                : new TunnelEndpointNode(self, here.grant(), null, null, null, List.of()),
+            needsEndpoints
+                ? TunnelEndpointNode.of(view, node)
+                : TunnelEndpointNode.withoutEndpoints(view, node),
             planner.settings());
     if (known == null || !known.inputs().equals(inputs)) {
       var plan = planner.plan(peering, inputs.here(), inputs.there());
@@ -184,7 +194,7 @@ final class IncrementalPeerPlanner {
   }
 
   private void apply(
-      SortedMap<Subject, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
+      SortedMap<RecordSubjectId, @Nullable CachedPeer> updates, TrustedPayload<NodeGrant> own) {
     if (!own.equals(this.own)) {
       for (var daemon : List.of(IkeDaemon.RELAY, IkeDaemon.DIRECT)) {
         resources.put(daemon, withKey(daemon, own));
@@ -201,25 +211,25 @@ final class IncrementalPeerPlanner {
     }
   }
 
-  private PersistentSortedMap<String, PlannedResource<IpsecResource>> withKey(
+  private PersistentSortedMap<String, PlannedHostResource<IpsecResource>> withKey(
       IkeDaemon daemon, TrustedPayload<NodeGrant> now) {
     var key = new LocalPrivateKey(now.payload().ikeKey());
-    var reason = new PlanReason("authenticates this node in IKE", List.of(now.record()));
+    var reason = new PlanEntryExplanation("authenticates this node in IKE", List.of(now.record()));
     var previous = own == null ? key : new LocalPrivateKey(own.payload().ikeKey());
     return resources(daemon)
         .with(previous.key(), null)
-        .with(key.key(), new PlannedResource<>(key, reason));
+        .with(key.key(), new PlannedHostResource<>(key, reason));
   }
 
   /**
    * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys
    * never collide, because they contain a hash of the peer's IKE key.
    */
-  private PersistentSortedMap<String, PlannedResource<IpsecResource>> replaceConnections(
+  private PersistentSortedMap<String, PlannedHostResource<IpsecResource>> replaceConnections(
       IkeDaemon daemon,
       Collection<@Nullable CachedPeer> before,
       Collection<@Nullable CachedPeer> after) {
-    var changes = new TreeMap<String, @Nullable PlannedResource<IpsecResource>>();
+    var changes = new TreeMap<String, @Nullable PlannedHostResource<IpsecResource>>();
     connections(daemon, before).forEach(keyed -> changes.put(keyed.key(), null));
     connections(daemon, after).forEach(keyed -> changes.put(keyed.key(), keyed.connection()));
     return resources(daemon).withAll(changes);

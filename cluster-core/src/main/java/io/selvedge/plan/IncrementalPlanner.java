@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -17,44 +17,45 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes a node's plan incrementally, recomputing only the parts that depend on changed records.
- * Each result equals {@link Planner#plan} for the same view and shares its unchanged parts with the
- * previous plan. If nothing changes, the previous plan object is returned. Not thread-safe.
+ * Each result equals {@link NodeNetworkPlanner#plan} for the same view and shares its unchanged
+ * parts with the previous plan. If nothing changes, the previous plan object is returned. Not
+ * thread-safe.
  */
 public final class IncrementalPlanner {
-  private final Subject self;
+  private final RecordSubjectId self;
   private final HostNetworkSettings config;
-  private final ViewDiff viewDiff = new ViewDiff();
+  private final FabricViewChangeTracker viewDiff = new FabricViewChangeTracker();
   private final IncrementalPeerPlanner peers;
   private final RemoteClusterPathPlanner clusterPaths;
   private final PacketFilterPlanner pairs;
   private final ClusterSetPlanner clusterSet;
-  private final RemoteEdgePlanner remoteEdges;
-  private final IncrementalResourceUnion<IpResource> ip = new IncrementalResourceUnion<>();
-  private final IncrementalResourceUnion<FilterResource> filter = new IncrementalResourceUnion<>();
+  private final RemoteClusterEdgeTunnelPlanner remoteEdges;
+  private final IncrementalMapUnion<KernelIpResource> ip = new IncrementalMapUnion<>();
+  private final IncrementalMapUnion<PacketFilterResource> filter = new IncrementalMapUnion<>();
   private SortedSet<IpAddress> rateLimitExempt = new TreeSet<>();
   private @Nullable TrustedPayload<FabricSettings> settings;
   private @Nullable TrustedPayload<NodeGrant> own;
-  private @Nullable BaseNodePlan baseline;
-  private @Nullable CloudAccessPlanner cloudAccess;
+  private @Nullable PeerIndependentNodePlan baseline;
+  private @Nullable CloudEdgeAccessPlanner cloudAccess;
 
   /** The last plan without the additions for other clusters. */
-  private @Nullable Plan plan;
+  private @Nullable NodeNetworkPlan plan;
 
-  public IncrementalPlanner(Subject self, HostNetworkSettings config) {
+  public IncrementalPlanner(RecordSubjectId self, HostNetworkSettings config) {
     this.self = self;
     this.config = config;
     this.clusterPaths = new RemoteClusterPathPlanner(config);
     this.peers = new IncrementalPeerPlanner(self, config);
     this.pairs = new PacketFilterPlanner(self);
     this.clusterSet = new ClusterSetPlanner(config);
-    this.remoteEdges = new RemoteEdgePlanner(config);
+    this.remoteEdges = new RemoteClusterEdgeTunnelPlanner(config);
   }
 
   /**
    * Returns the plan for the view. If planning throws an exception, the cached state is discarded
    * and the next call plans from scratch.
    */
-  public Plan next(View view) {
+  public NodeNetworkPlan next(TrustedFabricView view) {
     try {
       return remoteEdges.addTo(
           clusterPaths.addTo(clusterSet.addTo(compute(view), view), view), view);
@@ -65,11 +66,11 @@ public final class IncrementalPlanner {
     }
   }
 
-  private Plan compute(View view) {
+  private NodeNetworkPlan compute(TrustedFabricView view) {
     var settings = supportedSettings(view.settings());
     if (settings == null) {
       reset();
-      return new Plan(
+      return new NodeNetworkPlan(
           self,
           null,
           new TreeMap<>(),
@@ -78,23 +79,23 @@ public final class IncrementalPlanner {
           new TreeMap<>(),
           new TreeMap<>(),
           new TreeMap<>(),
-          CloudAccessPlan.NONE);
+          CloudEdgeAccessPlan.NONE);
     }
     var own = supportedGrant(view.grant(self));
     if (own == null || !config.supports(own.payload().fabricAddress().asCidr())) {
       reset();
-      return failClosedPlan(BaseNodePlan.of(settings, null, new TreeSet<>(), config));
+      return failClosedPlan(PeerIndependentNodePlan.of(settings, null, new TreeSet<>(), config));
     }
     var changes = viewDiff.update(view);
     var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), view));
     peers.update(view, settings, own, changes);
     var grant = own.payload();
     var mode =
-        new AllowRulePlanner.LocalNodeProperties(
+        new PacketFilterAllowRulePlanner.LocalNodeProperties(
             grant.isConnector(), grant.isRelay(), settings.payload().cloud().usesForeignCni(grant));
     pairs.update(view, mode, baseline, changes);
     var next =
-        new Plan(
+        new NodeNetworkPlan(
             self,
             grant.fabricAddress(),
             ip.of(baseline.ip(), peers.forwardingRoutes()),
@@ -103,7 +104,7 @@ public final class IncrementalPlanner {
             peers.resources(IkeDaemon.RELAY),
             peers.resources(IkeDaemon.DIRECT),
             peers.plans(),
-            CloudAccessPlan.NONE,
+            CloudEdgeAccessPlan.NONE,
             RemoteClusterPathPlan.NONE,
             new ConnectorAssignment(
                 ConnectorRanker.preferred(self, view),
@@ -164,7 +165,7 @@ public final class IncrementalPlanner {
         trusted.record());
   }
 
-  private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, View view) {
+  private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, TrustedFabricView view) {
     var all = new TreeSet<IpAddress>();
     if (own.isConnectorOrAuthority()) {
       all.add(own.fabricAddress());
@@ -178,7 +179,7 @@ public final class IncrementalPlanner {
     return all;
   }
 
-  private BaseNodePlan updateBaseline(
+  private PeerIndependentNodePlan updateBaseline(
       TrustedPayload<FabricSettings> settings,
       TrustedPayload<NodeGrant> own,
       SortedSet<IpAddress> rateLimitExempt) {
@@ -187,11 +188,11 @@ public final class IncrementalPlanner {
         || !settings.equals(this.settings)
         || !own.equals(this.own)
         || !rateLimitExempt.equals(this.rateLimitExempt)) {
-      current = BaseNodePlan.of(settings, own, rateLimitExempt, config);
+      current = PeerIndependentNodePlan.of(settings, own, rateLimitExempt, config);
       cloudAccess =
-          settings.payload().cloud().equals(CloudNetwork.NONE)
+          settings.payload().cloud().equals(CloudPodNetworkSettings.NONE)
               ? null
-              : new CloudAccessPlanner(settings, own.payload(), config);
+              : new CloudEdgeAccessPlanner(settings, own.payload(), config);
     }
     this.settings = settings;
     this.own = own;
@@ -200,8 +201,8 @@ public final class IncrementalPlanner {
     return current;
   }
 
-  private Plan failClosedPlan(BaseNodePlan baseline) {
-    return new Plan(
+  private NodeNetworkPlan failClosedPlan(PeerIndependentNodePlan baseline) {
+    return new NodeNetworkPlan(
         self,
         null,
         baseline.ip(),
@@ -210,7 +211,7 @@ public final class IncrementalPlanner {
         new TreeMap<>(),
         new TreeMap<>(),
         new TreeMap<>(),
-        CloudAccessPlan.NONE);
+        CloudEdgeAccessPlan.NONE);
   }
 
   private void reset() {

@@ -6,7 +6,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 import java.util.Objects;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A key or connection that Selvedge loads into an IKE daemon. Security associations are runtime
  * state and are not planned resources.
  */
-public sealed interface IpsecResource extends HostResource {
+public sealed interface IpsecResource extends HostNetworkResource {
 
   /** The node's private IKE key, identified by its public key. */
   record LocalPrivateKey(IkeKey publicKey) implements IpsecResource {
@@ -66,8 +66,8 @@ public sealed interface IpsecResource extends HostResource {
       implements IpsecResource {
     public Connection {
       remoteAddresses = List.copyOf(remoteAddresses);
-      localSelectors = Immutable.sortedSet(localSelectors);
-      remoteSelectors = Immutable.sortedSet(remoteSelectors);
+      localSelectors = ImmutableCopies.sortedSet(localSelectors);
+      remoteSelectors = ImmutableCopies.sortedSet(remoteSelectors);
     }
 
     /** Creates a connection with one CHILD_SA and derives its name from the settings. */
@@ -277,8 +277,8 @@ public sealed interface IpsecResource extends HostResource {
    */
   record TrafficSelectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
     public TrafficSelectors {
-      local = Immutable.sortedSet(local);
-      remote = Immutable.sortedSet(remote);
+      local = ImmutableCopies.sortedSet(local);
+      remote = ImmutableCopies.sortedSet(remote);
     }
 
     /**

@@ -3,8 +3,8 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
@@ -42,7 +42,7 @@ public record NodeAddressNatPlan(
     SortedSet<Cidr> otherClusters) {
 
   /**
-   * The forwarding of {@link CloudNetwork#API_RELAY_PORT} on a connector.
+   * The forwarding of {@link CloudPodNetworkSettings#API_RELAY_PORT} on a connector.
    *
    * @param gateways the connector's gateway addresses; empty on other nodes
    * @param servers the TCP port of each API server, by address
@@ -65,7 +65,7 @@ public record NodeAddressNatPlan(
     pods = Collections.unmodifiableSortedSet(Cidr.merged(pods));
     remotePods = PersistentSortedSet.copyOf(remotePods);
     remoteGateways = PersistentSortedMap.copyOf(remoteGateways);
-    localGateways = Immutable.sortedMap(localGateways);
+    localGateways = ImmutableCopies.sortedMap(localGateways);
     senders = List.copyOf(senders);
     otherClusters = Collections.unmodifiableSortedSet(Cidr.merged(otherClusters));
   }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ClusterCidrTranslation;
+import io.selvedge.model.ImmutableCopies;
 import java.util.SortedSet;
 import java.util.stream.Collectors;
 
@@ -20,9 +20,9 @@ import java.util.stream.Collectors;
  *     need no translation
  */
 public record OverlayAddressTranslation(
-    AddressTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
+    ClusterCidrTranslation prefixes, SortedSet<Cidr> exposedPodCidrs) {
   public OverlayAddressTranslation {
-    exposedPodCidrs = Immutable.sortedSet(exposedPodCidrs);
+    exposedPodCidrs = ImmutableCopies.sortedSet(exposedPodCidrs);
   }
 
   @Override

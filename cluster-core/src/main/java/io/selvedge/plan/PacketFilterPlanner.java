@@ -3,12 +3,12 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.AllowRulePlanner.LocalNodeProperties;
-import io.selvedge.plan.AllowRulePlanner.NodeWithCommunities;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.ViewDiff.Changes;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.FabricViewChangeTracker.Changes;
+import io.selvedge.plan.PacketFilterAllowRulePlanner.LocalNodeProperties;
+import io.selvedge.plan.PacketFilterAllowRulePlanner.NodeWithCommunities;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -25,18 +25,18 @@ import org.jspecify.annotations.Nullable;
  * record. The filter grows linearly with the number of edges.
  */
 final class PacketFilterPlanner {
-  private final Subject self;
-  private PersistentSortedMap<String, PlannedResource<FilterResource>> filter =
+  private final RecordSubjectId self;
+  private PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> filter =
       PersistentSortedMap.empty();
 
-  private @Nullable BaseNodePlan baseline;
+  private @Nullable PeerIndependentNodePlan baseline;
   private @Nullable LocalNodeProperties mode;
 
-  PacketFilterPlanner(Subject self) {
+  PacketFilterPlanner(RecordSubjectId self) {
     this.self = self;
   }
 
-  PersistentSortedMap<String, PlannedResource<FilterResource>> filter() {
+  PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> filter() {
     return filter;
   }
 
@@ -47,12 +47,17 @@ final class PacketFilterPlanner {
   }
 
   /** Updates the filter for the given changes. */
-  void update(View view, LocalNodeProperties newMode, BaseNodePlan newBaseline, Changes changes) {
+  void update(
+      TrustedFabricView view,
+      LocalNodeProperties newMode,
+      PeerIndependentNodePlan newBaseline,
+      Changes changes) {
     var before = changes.before();
-    var rules = new AllowRulePlanner(self, view, newMode);
+    var rules = new PacketFilterAllowRulePlanner(self, view, newMode);
     if (before == null
         || !newMode.equals(mode)
-        || (newMode.relayEdge() && !AllowRulePlanner.hasSamePairs(self, before, view))) {
+        || (newMode.relayEdge()
+            && !PacketFilterAllowRulePlanner.hasSamePairs(self, before, view))) {
       filter = newBaseline.filter();
 
       mode = newMode;
@@ -62,14 +67,15 @@ final class PacketFilterPlanner {
         || !changes.communities().isEmpty()
         || !newBaseline.equals(baseline)) {
       var changed = nodesWithOtherPairs(before, view, changes);
-      removeStale(new AllowRulePlanner(self, before, newMode), changed, newBaseline);
+      removeStale(new PacketFilterAllowRulePlanner(self, before, newMode), changed, newBaseline);
       addPairs(rules, changed);
       updateReasons(rules, changes, changed);
     }
     baseline = newBaseline;
   }
 
-  private static Set<Subject> nodesWithOtherPairs(View before, View view, Changes changes) {
+  private static Set<RecordSubjectId> nodesWithOtherPairs(
+      TrustedFabricView before, TrustedFabricView view, Changes changes) {
     var nodes = new TreeSet<>(changes.grants());
     for (var name : changes.communities()) {
       var old = listedMembers(before, name);
@@ -77,13 +83,16 @@ final class PacketFilterPlanner {
       old.stream().filter(node -> !now.contains(node)).forEach(nodes::add);
       now.stream().filter(node -> !old.contains(node)).forEach(nodes::add);
     }
-    nodes.removeIf(node -> AllowRulePlanner.hasSamePairs(node, before, view));
+    nodes.removeIf(node -> PacketFilterAllowRulePlanner.hasSamePairs(node, before, view));
     return nodes;
   }
 
   /** Removes the nodes' previous entries, and replaces the baseline. */
-  private void removeStale(AllowRulePlanner before, Set<Subject> nodes, BaseNodePlan newBaseline) {
-    var changes = new TreeMap<String, @Nullable PlannedResource<FilterResource>>();
+  private void removeStale(
+      PacketFilterAllowRulePlanner before,
+      Set<RecordSubjectId> nodes,
+      PeerIndependentNodePlan newBaseline) {
+    var changes = new TreeMap<String, @Nullable PlannedHostResource<PacketFilterResource>>();
     for (var node : nodes) {
       var party = before.party(node);
       if (party == null) {
@@ -106,7 +115,7 @@ final class PacketFilterPlanner {
   }
 
   /** Adds all entries of the nodes, in one batch of mostly adjacent keys for each node. */
-  private void addPairs(AllowRulePlanner rules, Set<Subject> nodes) {
+  private void addPairs(PacketFilterAllowRulePlanner rules, Set<RecordSubjectId> nodes) {
     var included = new HashSet<>(nodes);
     for (var node : nodes) {
       var party = rules.party(node);
@@ -122,7 +131,8 @@ final class PacketFilterPlanner {
   }
 
   /** Updates the entries whose reasons cite a record of which only the version has changed. */
-  private void updateReasons(AllowRulePlanner rules, Changes changes, Set<Subject> done) {
+  private void updateReasons(
+      PacketFilterAllowRulePlanner rules, Changes changes, Set<RecordSubjectId> done) {
     for (var node : changes.grants()) {
       var party = done.contains(node) ? null : rules.party(node);
       if (party != null) {
@@ -145,11 +155,11 @@ final class PacketFilterPlanner {
    * @param included the partners for which another call adds the opposite direction
    */
   private void allow(
-      AllowRulePlanner rules,
+      PacketFilterAllowRulePlanner rules,
       NodeWithCommunities party,
       List<NodeWithCommunities> partners,
-      Set<Subject> included) {
-    var pairs = new TreeMap<String, PlannedResource<FilterResource>>();
+      Set<RecordSubjectId> included) {
+    var pairs = new TreeMap<String, PlannedHostResource<PacketFilterResource>>();
     for (var partner : partners) {
       rules.allow(party, partner, pairs);
       if (!included.contains(partner.node())) {
@@ -159,7 +169,7 @@ final class PacketFilterPlanner {
     filter = filter.withAll(pairs);
   }
 
-  private static Set<Subject> listedMembers(View view, String community) {
+  private static Set<RecordSubjectId> listedMembers(TrustedFabricView view, String community) {
     var record = view.communities().get(community);
     return record == null ? Set.of() : record.payload().members();
   }

@@ -5,8 +5,8 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.Collections;
 import java.util.List;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param sources the source addresses for packets from the host itself, one per IP family
  * @param problems on a connector, the reason why a cluster is not trusted, by cluster name
  * @param edges on an edge, the remote edges with which it tries to establish direct tunnels. They
- *     are not among the {@link Plan#peers}, so they take no part in gossip, reports or health
- *     checks.
+ *     are not among the {@link NodeNetworkPlan#peers}, so they take no part in gossip, reports or
+ *     health checks.
  * @param relayedEdges the reason why no tunnel is possible, for each other remote edge
  */
 public record RemoteClusterPathPlan(
@@ -38,11 +38,11 @@ public record RemoteClusterPathPlan(
     boolean host,
     @Nullable IpAddress controlAddress,
     SortedMap<String, RemoteCluster> clusters,
-    List<Subject> ownConnectors,
+    List<RecordSubjectId> ownConnectors,
     List<IpAddress> sources,
     SortedMap<String, Problem> problems,
-    SortedMap<Subject, PeerPlan> edges,
-    SortedMap<Subject, String> relayedEdges) {
+    SortedMap<RecordSubjectId, PeerTunnelPlan> edges,
+    SortedMap<RecordSubjectId, String> relayedEdges) {
 
   public static final RemoteClusterPathPlan NONE =
       new RemoteClusterPathPlan(
@@ -66,7 +66,8 @@ public record RemoteClusterPathPlan(
   }
 
   RemoteClusterPathPlan withEdges(
-      SortedMap<Subject, PeerPlan> planned, SortedMap<Subject, String> relayed) {
+      SortedMap<RecordSubjectId, PeerTunnelPlan> planned,
+      SortedMap<RecordSubjectId, String> relayed) {
     return new RemoteClusterPathPlan(
         connector,
         host,
@@ -83,7 +84,7 @@ public record RemoteClusterPathPlan(
    * Returns whether the connectors of this cluster can relay traffic to a peer. For a remote edge,
    * one of them must report a route to its cluster.
    */
-  public boolean canRelayTo(PeerPlan peer) {
+  public boolean canRelayTo(PeerTunnelPlan peer) {
     return !peer.isRemoteEdge() || reaches(peer.peer().cluster());
   }
 
@@ -109,7 +110,7 @@ public record RemoteClusterPathPlan(
       boolean partner,
       SortedSet<Cidr> prefixes,
       List<Tunnel> tunnels,
-      SortedMap<Subject, RemoteClusterRoutes.Route> reported) {
+      SortedMap<RecordSubjectId, RemoteClusterRoutes.Route> reported) {
     public RemoteCluster {
       prefixes = Collections.unmodifiableSortedSet(prefixes);
       tunnels = List.copyOf(tunnels);

@@ -4,20 +4,20 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile.Connector;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.RemoteClusterPathPlan.RemoteCluster;
 import io.selvedge.plan.RemoteClusterPathPlan.Tunnel;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -46,12 +46,12 @@ final class RemoteClusterPathPlanner {
 
   private @Nullable Inputs inputs;
   private Map<String, List<Tunnel>> tunnels = Map.of();
-  private Map<String, PlannedResource<IpsecResource>> connections = Map.of();
-  private @Nullable Plan base;
-  private @Nullable Plan result;
+  private Map<String, PlannedHostResource<IpsecResource>> connections = Map.of();
+  private @Nullable NodeNetworkPlan base;
+  private @Nullable NodeNetworkPlan result;
 
   /** The inputs on which the tunnels depend. */
-  private record Inputs(ClusterSetView set, FabricSettings settings, NodeGrant own) {}
+  private record Inputs(TrustedClusterSetView set, FabricSettings settings, NodeGrant own) {}
 
   RemoteClusterPathPlanner(HostNetworkSettings config) {
     this.config = config;
@@ -59,7 +59,7 @@ final class RemoteClusterPathPlanner {
 
   /** Returns the plan with the paths to remote clusters, or the same plan if it needs none. */
   @SuppressWarnings("ReferenceEquality") // A plan is replaced whenever it changes.
-  Plan addTo(Plan plan, View view) {
+  NodeNetworkPlan addTo(NodeNetworkPlan plan, TrustedFabricView view) {
     var settings = view.fabricSettings();
     var own = view.nodeGrant(plan.self());
     if (!view.clusterSet().isMember()
@@ -83,7 +83,7 @@ final class RemoteClusterPathPlanner {
     return result;
   }
 
-  private RemoteClusterPathPlan paths(Inputs in, View view, Plan plan) {
+  private RemoteClusterPathPlan paths(Inputs in, TrustedFabricView view, NodeNetworkPlan plan) {
     var set = in.set();
     var home = set.own();
     boolean connector = in.own().isConnector();
@@ -102,7 +102,7 @@ final class RemoteClusterPathPlanner {
           new TreeMap<>(),
           new TreeMap<>());
     }
-    var reports = new TreeMap<Subject, RemoteClusterRoutes>();
+    var reports = new TreeMap<RecordSubjectId, RemoteClusterRoutes>();
     in.settings()
         .connectors()
         .keySet()
@@ -141,9 +141,9 @@ final class RemoteClusterPathPlanner {
         new TreeMap<>());
   }
 
-  private static SortedMap<Subject, RemoteClusterRoutes.Route> routesTo(
-      String cluster, Map<Subject, RemoteClusterRoutes> reports) {
-    var routes = new TreeMap<Subject, RemoteClusterRoutes.Route>();
+  private static SortedMap<RecordSubjectId, RemoteClusterRoutes.Route> routesTo(
+      String cluster, Map<RecordSubjectId, RemoteClusterRoutes> reports) {
+    var routes = new TreeMap<RecordSubjectId, RemoteClusterRoutes.Route>();
     reports.forEach((connector, report) -> {
       var route = report.clusters().get(cluster);
       if (route != null) {
@@ -191,12 +191,12 @@ final class RemoteClusterPathPlanner {
         Collections.rotate(planned, -home.connectors().indexOf(listed));
         tunnels.put(remote.name(), planned);
         var reason =
-            new PlanReason(
+            new PlanEntryExplanation(
                 "connects to cluster " + remote.name(),
-                Immutable.concat(home.records(), remote.records()));
+                ImmutableCopies.concat(home.records(), remote.records()));
         planned.stream()
             .flatMap(Tunnel::connections)
-            .forEach(each -> connections.put(each.key(), new PlannedResource<>(each, reason)));
+            .forEach(each -> connections.put(each.key(), new PlannedHostResource<>(each, reason)));
       }
     }
   }

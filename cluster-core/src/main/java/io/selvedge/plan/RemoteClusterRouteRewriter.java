@@ -3,8 +3,8 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.Set;
@@ -22,7 +22,8 @@ public final class RemoteClusterRouteRewriter {
    * Returns the plan with the reachable connectors first for each remote prefix. The other
    * connectors remain in the plan, because the agent's pods do not need the tunnel itself.
    */
-  public static Plan of(Plan plan, View view, Set<Subject> reachable) {
+  public static NodeNetworkPlan of(
+      NodeNetworkPlan plan, TrustedFabricView view, Set<RecordSubjectId> reachable) {
     var cloud = plan.cloud();
     var settings = view.fabricSettings();
     if (settings == null || cloud.connectorsByRemotePrefix().isEmpty()) {
@@ -41,7 +42,7 @@ public final class RemoteClusterRouteRewriter {
     return plan.with(
         plan.ip(),
         plan.filter(),
-        new CloudAccessPlan(
+        new CloudEdgeAccessPlan(
             cloud.gateways(),
             cloud.connectorAddresses(),
             cloud.connectorsByPrefix(),

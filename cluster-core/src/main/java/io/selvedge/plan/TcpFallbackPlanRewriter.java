@@ -3,7 +3,7 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -22,7 +22,7 @@ public final class TcpFallbackPlanRewriter {
    * Returns the loopback address for TCP fallback to a connector: 127.45 followed by the last two
    * bytes of the connector's fabric address.
    */
-  public static IpAddress loopbackAddress(PeerPlan connector) {
+  public static IpAddress loopbackAddress(PeerTunnelPlan connector) {
     var fabric = connector.address().bytes().toArray();
     return IpAddress.of(new byte[] {127, 45, fabric[fabric.length - 2], fabric[fabric.length - 1]});
   }
@@ -31,8 +31,8 @@ public final class TcpFallbackPlanRewriter {
    * Returns the plan with the tunnels to the given connectors moved to TCP, if the connectors offer
    * a TCP port. Returns the same plan if no tunnel moves.
    */
-  public static Plan of(Plan plan, Set<Subject> blocked) {
-    var moved = new ArrayList<PeerPlan>();
+  public static NodeNetworkPlan of(NodeNetworkPlan plan, Set<RecordSubjectId> blocked) {
+    var moved = new ArrayList<PeerTunnelPlan>();
     for (var connector : blocked) {
       var peer = plan.peers().get(connector);
       var overUdp = peer == null ? null : peer.connection();

@@ -4,8 +4,8 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
-import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.KernelIpResource.Route;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ public sealed interface TunnelFallbackOptions {
    * @param endToEnd the tunnel between the fabric addresses of two edges, which transports their
    *     pod traffic while it is relayed; null for other peers
    */
-  record Relayed(List<Route> edgeRelayRoutes, @Nullable PeerPlan endToEnd)
+  record Relayed(List<Route> edgeRelayRoutes, @Nullable PeerTunnelPlan endToEnd)
       implements TunnelFallbackOptions {
     public static final Relayed NONE = new Relayed(List.of(), null);
 

@@ -5,15 +5,15 @@ package io.selvedge.plan;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
-import io.selvedge.plan.PeerPlan.PathType;
-import io.selvedge.plan.PeerPlan.PeeringReason;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.PeerTunnelPlan.PathType;
+import io.selvedge.plan.PeerTunnelPlan.PeeringReason;
 import io.selvedge.plan.TunnelFallbackOptions.Relayed;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
 record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config) {
-  PeerPlan plan(Peering peering, TunnelEnd here, TunnelEnd there) {
+  PeerTunnelPlan plan(
+      NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
     return switch (peering.kind()) {
       case CONNECTOR -> viaConnector(peering, here, there);
       case COMMUNITY -> direct(peering, here, here.prefixes(), there, there.prefixes());
@@ -45,7 +46,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
    * probed separately, and relayed traffic uses a second CHILD_SA. Two connectors need none,
    * because they use {@link #forwardingRoutes}.
    */
-  private PeerPlan viaConnector(Peering peering, TunnelEnd here, TunnelEnd there) {
+  private PeerTunnelPlan viaConnector(
+      NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
     var fabric = settings.payload();
     boolean mesh = isConnector(here) && isConnector(there);
     boolean initiator = mesh ? here.node().compareTo(there.node()) < 0 : isConnector(there);
@@ -94,13 +96,13 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         PathType.DIRECT,
         connection,
         isConnector(here) ? routes(here, remote, config.relayDevice()) : relayRoutes(here, all),
-        new PlanReason(peering.rule(), records),
+        new PlanEntryExplanation(peering.rule(), records),
         new TunnelFallbackOptions.ToConnector(
             usesOtherConnector, fabric.ports().tcp(), null, assigned, List.of()));
   }
 
   /** Returns the routes through a connector, with an MTU that also fits if it forwards. */
-  private List<Route> relayRoutes(TunnelEnd here, SortedSet<Cidr> all) {
+  private List<Route> relayRoutes(TunnelEndpointNode here, SortedSet<Cidr> all) {
     return routes(here, all, config.relayDevice()).stream()
         .map(route ->
             !settings.payload().hasStandby()
@@ -114,12 +116,12 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
    * Returns the routes with which a connector forwards packets for another connector, or for a node
    * that reports only other connectors as active.
    */
-  Map<String, PlannedResource<IpResource>> forwardingRoutes(
-      TunnelEnd here, Subject node, View view) {
+  Map<String, PlannedHostResource<KernelIpResource>> forwardingRoutes(
+      TunnelEndpointNode here, RecordSubjectId node, TrustedFabricView view) {
     if (!isConnector(here) || !settings.payload().hasStandby()) {
       return Map.of();
     }
-    var there = TunnelEnd.withoutEndpoints(view, node);
+    var there = TunnelEndpointNode.withoutEndpoints(view, node);
     boolean mesh = isConnector(there);
     if (!mesh && there.connectors().contains(here.node())) {
       return Map.of();
@@ -128,7 +130,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         (mesh ? List.of(node) : there.connectors())
             .stream()
                 .filter(each -> view.grant(each) != null)
-                .map(each -> TunnelEnd.withoutEndpoints(view, each))
+                .map(each -> TunnelEndpointNode.withoutEndpoints(view, each))
                 .filter(this::isConnector)
                 .findFirst()
                 .orElse(null);
@@ -136,35 +138,36 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
       return Map.of();
     }
     var outer =
-        new IpResource.Encapsulation(here.payload().fabricAddress(), hop.payload().fabricAddress());
+        new KernelIpResource.Encapsulation(
+            here.payload().fabricAddress(), hop.payload().fabricAddress());
     var reason =
-        new PlanReason(
+        new PlanEntryExplanation(
             "connector %s delivers the packets".formatted(hop.payload().name()), List.of());
     // The other CNI plugin leads to the pods of a cloud agent.
     var prefixes =
         !mesh && settings.payload().cloud().usesForeignCni(there.payload())
             ? there.address()
             : there.prefixes();
-    var routes = new HashMap<String, PlannedResource<IpResource>>();
+    var routes = new HashMap<String, PlannedHostResource<KernelIpResource>>();
     for (var path : routes(here, config.supported(prefixes), config.relayDevice())) {
       var route =
           path.forwarded(
               mesh ? HostNetworkSettings.CONNECTOR_TABLE : HostNetworkSettings.FORWARDING_TABLE,
               outer);
-      routes.put(route.key(), new PlannedResource<>(route, reason));
+      routes.put(route.key(), new PlannedHostResource<>(route, reason));
     }
     return routes;
   }
 
-  private boolean isConnector(TunnelEnd end) {
+  private boolean isConnector(TunnelEndpointNode end) {
     return end.payload().isConnector() && settings.payload().connectors().containsKey(end.node());
   }
 
-  private PeerPlan direct(
-      Peering peering,
-      TunnelEnd here,
+  private PeerTunnelPlan direct(
+      NodePeerRelationship peering,
+      TunnelEndpointNode here,
       SortedSet<Cidr> local,
-      TunnelEnd there,
+      TunnelEndpointNode there,
       SortedSet<Cidr> remote) {
     var records = new LinkedHashSet<>(peering.records());
     boolean community = peering.kind() == PeeringReason.COMMUNITY;
@@ -182,7 +185,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     var path = plain == null && community ? DirectPath.withHolePunching(here, there) : plain;
     if (path == null) {
       var reason =
-          new PlanReason(
+          new PlanEntryExplanation(
               peering.rule() + "; relayed because no direct path is known", List.copyOf(records));
       return peer(peering.kind(), here, there, PathType.RELAY, null, List.of(), reason, relayed);
     }
@@ -207,7 +210,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
             .withTransit(transit),
         routes,
-        new PlanReason(peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
+        new PlanEntryExplanation(
+            peering.rule() + "; " + path.reason().rule(), List.copyOf(records)),
         new TunnelFallbackOptions.Direct(punch, relays, relayed, List.of()));
   }
 
@@ -215,7 +219,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
    * Returns the traffic selectors with which a relay edge forwards packets between fabric
    * addresses. Returns null unless exactly one of the two edges is a relay.
    */
-  private @Nullable TrafficSelectors transitSelectors(TunnelEnd here, TunnelEnd there) {
+  private @Nullable TrafficSelectors transitSelectors(
+      TunnelEndpointNode here, TunnelEndpointNode there) {
     if (here.payload().isRelay() == there.payload().isRelay()) {
       return null;
     }
@@ -229,7 +234,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
    * Plans the tunnel that hides the pod traffic of two edges from relays, or returns null if they
    * can have none.
    */
-  private @Nullable PeerPlan endToEnd(Peering peering, TunnelEnd here, TunnelEnd there) {
+  private @Nullable PeerTunnelPlan endToEnd(
+      NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
     var pods =
         TrafficSelectors.ofCommonFamilies(here.payload().podCidrs(), there.payload().podCidrs());
     if (!here.payload().isEdge() || !there.payload().isEdge() || pods.local().isEmpty()) {
@@ -256,7 +262,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         routes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE).stream()
             .map(route -> route.withRoomForEsp(outerMtu, address))
             .toList(),
-        new PlanReason(peering.rule(), peering.records()),
+        new PlanEntryExplanation(peering.rule(), peering.records()),
         Relayed.NONE);
   }
 
@@ -264,7 +270,10 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
   private record RemoteTunnelEndpoint(List<IpAddress> addresses, int port, boolean initiator) {}
 
   private Connection connection(
-      TunnelEnd here, TunnelEnd there, RemoteTunnelEndpoint target, TrafficSelectors selectors) {
+      TunnelEndpointNode here,
+      TunnelEndpointNode there,
+      RemoteTunnelEndpoint target,
+      TrafficSelectors selectors) {
     return new Connection(
             here.payload().name(),
             here.payload().ikeKey(),
@@ -278,16 +287,16 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         .requiringPostQuantum(settings.payload().requirePostQuantum());
   }
 
-  private PeerPlan peer(
+  private PeerTunnelPlan peer(
       PeeringReason kind,
-      TunnelEnd here,
-      TunnelEnd there,
+      TunnelEndpointNode here,
+      TunnelEndpointNode there,
       PathType via,
       @Nullable Connection connection,
       List<Route> routes,
-      PlanReason reason,
+      PlanEntryExplanation reason,
       TunnelFallbackOptions alternates) {
-    return new PeerPlan(
+    return new PeerTunnelPlan(
         there.node(),
         there.payload().name(),
         kind,
@@ -302,7 +311,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         alternates);
   }
 
-  private List<Route> routes(TunnelEnd here, SortedSet<Cidr> remote, String device) {
+  private List<Route> routes(TunnelEndpointNode here, SortedSet<Cidr> remote, String device) {
     var routes = new ArrayList<Route>();
     for (var cidr : remote) {
       var source = source(here, cidr);
@@ -318,7 +327,7 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
    * the host itself can reach those pods. A connector without pods of that IP family uses its
    * address in the cluster CIDR. All other routes use the fabric address.
    */
-  private IpAddress source(TunnelEnd here, Cidr remote) {
+  private IpAddress source(TunnelEndpointNode here, Cidr remote) {
     var fabric = settings.payload().fabricCidr();
     if (fabric.contains(remote.gateway()) || fabric.equals(remote)) {
       return here.payload().fabricAddress();

@@ -4,11 +4,11 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.IpResource.Rule;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.KernelIpResource.Rule;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,8 +32,8 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
       new UnderlayPrefixesAndRoutes(new TreeSet<>(), new TreeMap<>());
 
   public UnderlayPrefixesAndRoutes {
-    prefixes = Immutable.sortedSet(prefixes);
-    routers = Immutable.sortedMap(routers);
+    prefixes = ImmutableCopies.sortedSet(prefixes);
+    routers = ImmutableCopies.sortedMap(routers);
   }
 
   /** The next hop of a route on the host. */
@@ -46,13 +46,13 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
    * @param unresponsive the connector addresses that have stopped answering probes and must not be
    *     used
    */
-  public Plan withEdgeRoutes(Plan plan, Set<IpAddress> unresponsive) {
+  public NodeNetworkPlan withEdgeRoutes(NodeNetworkPlan plan, Set<IpAddress> unresponsive) {
     var cloud = plan.cloud();
     if (cloud.connectorAddresses().isEmpty()) {
       return plan;
     }
-    var ip = new TreeMap<String, @Nullable PlannedResource<IpResource>>();
-    var hops = new HashMap<IpAddress, IpResource.NextHop>();
+    var ip = new TreeMap<String, @Nullable PlannedHostResource<KernelIpResource>>();
+    var hops = new HashMap<IpAddress, KernelIpResource.NextHop>();
     for (var connector : cloud.connectorAddresses()) {
       var hop = unresponsive.contains(connector) ? null : hop(connector, cloud.gateways());
       if (hop != null) {
@@ -68,21 +68,21 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
             .ifPresent(connector -> {
               var route = Route.edge(to, hops.get(connector));
               var reason =
-                  new PlanReason(
+                  new PlanEntryExplanation(
                       "follows the cloud's route to the connector address " + connector, List.of());
               ip.put(Route.edge(to, null).key(), null);
-              ip.put(route.key(), new PlannedResource<>(route, reason));
+              ip.put(route.key(), new PlannedHostResource<>(route, reason));
             }));
 
     return plan.with(plan.ip().withAll(ip), plan.filter(), cloud);
   }
 
-  private IpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
+  private KernelIpResource.@Nullable NextHop hop(IpAddress to, List<IpAddress> gateways) {
     var source = gateways.stream().filter(to::hasFamilyOf).findFirst();
     for (int length = to.bits(); length > 0 && source.isPresent(); length--) {
       var router = routers.get(Cidr.of(to, length));
       if (router != null) {
-        return new IpResource.NextHop(router.address(), router.device(), source.get());
+        return new KernelIpResource.NextHop(router.address(), router.device(), source.get());
       }
     }
     return null;
@@ -98,7 +98,7 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
    * Returns each host prefix that overlaps a prefix of the fabric or of another cluster, mapped to
    * that prefix.
    */
-  public SortedMap<Cidr, Cidr> overlaps(View view) {
+  public SortedMap<Cidr, Cidr> overlaps(TrustedFabricView view) {
     var overlaps = new TreeMap<Cidr, Cidr>();
     var settings = view.fabricSettings();
     if (settings != null) {
@@ -123,40 +123,40 @@ public record UnderlayPrefixesAndRoutes(SortedSet<Cidr> prefixes, SortedMap<Cidr
    * Returns the plan with exceptions that keep the host's own network reachable where it overlaps
    * the fabric. Returns the same plan if nothing overlaps.
    */
-  public Plan withOverlapExceptions(Plan plan, View view) {
+  public NodeNetworkPlan withOverlapExceptions(NodeNetworkPlan plan, TrustedFabricView view) {
     var overlaps = overlaps(view);
     if (overlaps.isEmpty()) {
       return plan;
     }
-    var ip = new TreeMap<String, PlannedResource<IpResource>>();
-    var filter = new TreeMap<String, PlannedResource<FilterResource>>();
+    var ip = new TreeMap<String, PlannedHostResource<KernelIpResource>>();
+    var filter = new TreeMap<String, PlannedHostResource<PacketFilterResource>>();
     var senders = new ArrayList<>(List.of("lo"));
-    plan.resources(IpResource.PodBridge.class).forEach(each -> senders.add(each.name()));
+    plan.resources(KernelIpResource.PodBridge.class).forEach(each -> senders.add(each.name()));
     overlaps.forEach((prefix, other) -> {
-      var reason = new PlanReason("the host's own network overlaps " + other, List.of());
+      var reason = new PlanEntryExplanation("the host's own network overlaps " + other, List.of());
       senders.forEach(device -> {
         var rule = Rule.toMain(prefix, device, HostNetworkSettings.UNDERLAY_PRIORITY);
-        ip.put(rule.key(), new PlannedResource<>(rule, reason));
+        ip.put(rule.key(), new PlannedHostResource<>(rule, reason));
       });
-      var host = new FilterResource.OverlappingUnderlayPrefix(prefix);
-      filter.put(host.key(), new PlannedResource<>(host, reason));
+      var host = new PacketFilterResource.OverlappingUnderlayPrefix(prefix);
+      filter.put(host.key(), new PlannedHostResource<>(host, reason));
       if (!view.usesAddressesIn(prefix) && !hasRemotePeers(prefix, plan, view)) {
-        var lan = new FilterResource.UnallocatedLanOverlap(prefix);
-        filter.put(lan.key(), new PlannedResource<>(lan, reason));
+        var lan = new PacketFilterResource.UnallocatedLanOverlap(prefix);
+        filter.put(lan.key(), new PlannedHostResource<>(lan, reason));
       }
     });
     return plan.with(plan.ip().withAll(ip), plan.filter().withAll(filter), plan.cloud());
   }
 
   /** Returns whether this node passes traffic to pods of another cluster within the prefix. */
-  private static boolean hasRemotePeers(Cidr prefix, Plan plan, View view) {
+  private static boolean hasRemotePeers(Cidr prefix, NodeNetworkPlan plan, TrustedFabricView view) {
     var remote = view.clusterSet().remoteCidrs().stream().filter(prefix::overlaps).toList();
     return !remote.isEmpty()
         && Stream.concat(
-                plan.resources(FilterResource.AllowedCidrPair.class).stream()
-                    .map(FilterResource.AllowedCidrPair::destination),
-                plan.resources(FilterResource.CommunityCidr.class).stream()
-                    .map(FilterResource.CommunityCidr::cidr))
+                plan.resources(PacketFilterResource.AllowedCidrPair.class).stream()
+                    .map(PacketFilterResource.AllowedCidrPair::destination),
+                plan.resources(PacketFilterResource.CommunityCidr.class).stream()
+                    .map(PacketFilterResource.CommunityCidr::cidr))
             .anyMatch(to -> to.overlaps(prefix) && to.overlapsAny(remote));
   }
 }

@@ -15,7 +15,7 @@ import java.time.Duration;
  * @param resendMin the initial acknowledgement timeout, which doubles after each timeout
  * @param resendMax the maximum acknowledgement timeout
  * @param tier the node's rate class; all nodes except connectors and cloud nodes limit themselves
- *     to a {@link JournalQuota}
+ *     to a {@link NodeReportQuota}
  */
 public record OutboxSettings(
     long bytesMax,

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PlannedPeerRange;
-import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -20,7 +20,7 @@ final class PeerListChunker {
 
   private PeerListChunker() {}
 
-  static List<Report> of(SortedMap<Subject, ?> peers) {
+  static List<Report> of(SortedMap<RecordSubjectId, ?> peers) {
     var last = chunkAfter(null, peers);
     var all = new ArrayList<Report>(List.of(last));
     while (!last.open()) {
@@ -30,8 +30,9 @@ final class PeerListChunker {
     return all;
   }
 
-  static PlannedPeerRange chunkAfter(@Nullable Subject after, SortedMap<Subject, ?> peers) {
-    var chunk = new TreeSet<Subject>();
+  static PlannedPeerRange chunkAfter(
+      @Nullable RecordSubjectId after, SortedMap<RecordSubjectId, ?> peers) {
+    var chunk = new TreeSet<RecordSubjectId>();
     int chars = 0;
     for (var peer : (after == null ? peers : peers.tailMap(after)).keySet()) {
       chars += peer.toString().length();

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -42,16 +42,16 @@ public final class PlanAndPathChangeReporter {
    */
   static final int RESEND_BATCH_SIZE = 32;
 
-  private @Nullable Plan plan;
+  private @Nullable NodeNetworkPlan plan;
   private long epoch;
-  private Map<Subject, Long> verifiedRelays = Map.of();
+  private Map<RecordSubjectId, Long> verifiedRelays = Map.of();
   private boolean lost;
   private boolean resending;
-  private @Nullable Subject resentUpTo;
-  private final Map<Subject, PathState> pathStates = new TreeMap<>();
-  private final Set<Subject> unobserved = new HashSet<>();
-  private final Set<Subject> rekeyed = new HashSet<>();
-  private final Map<Subject, HealthChange> tunnelHealth = new TreeMap<>();
+  private @Nullable RecordSubjectId resentUpTo;
+  private final Map<RecordSubjectId, PathState> pathStates = new TreeMap<>();
+  private final Set<RecordSubjectId> unobserved = new HashSet<>();
+  private final Set<RecordSubjectId> rekeyed = new HashSet<>();
+  private final Map<RecordSubjectId, HealthChange> tunnelHealth = new TreeMap<>();
   private @Nullable HealthChange nodeHealth;
 
   /** The properties of the path to a peer whose changes are reported. */
@@ -110,7 +110,7 @@ public final class PlanAndPathChangeReporter {
   }
 
   /** Returns the reports for a new plan, or an empty list if it equals the previous plan. */
-  public List<Report> planned(Plan next) {
+  public List<Report> planned(NodeNetworkPlan next) {
     var before = plan;
     if (next.equals(before)) {
       return List.of();
@@ -153,7 +153,7 @@ public final class PlanAndPathChangeReporter {
    *
    * @param peer the peer whose tunnel has changed, or null for the health of this node
    */
-  public List<Report> onHealthChanged(@Nullable Subject peer, HealthChange change) {
+  public List<Report> onHealthChanged(@Nullable RecordSubjectId peer, HealthChange change) {
     if (peer == null) {
       nodeHealth = change;
     } else if (plan != null && plan.peers().containsKey(peer)) {
@@ -168,7 +168,7 @@ public final class PlanAndPathChangeReporter {
    * Records the relayed paths that probes have verified. Each path is identified by its peer and
    * the time at which it was selected.
    */
-  public void verifiedRelays(Map<Subject, Long> paths) {
+  public void verifiedRelays(Map<RecordSubjectId, Long> paths) {
     verifiedRelays = paths;
   }
 
@@ -181,10 +181,10 @@ public final class PlanAndPathChangeReporter {
    *     relay does not show that the peer behind it is reachable
    */
   public List<Report> onPathsObserved(
-      Plan applied,
+      NodeNetworkPlan applied,
       IkeSaAndRouteSnapshot observed,
       Map<String, PeerPath> paths,
-      Predicate<Subject> isDown) {
+      Predicate<RecordSubjectId> isDown) {
     var reports = new ArrayList<Report>();
     var desired = plan == null ? applied : plan;
     for (var peer : applied.peers().values()) {
@@ -223,7 +223,7 @@ public final class PlanAndPathChangeReporter {
   }
 
   /** Records a change of a tunnel, and returns whether it is a rekey that follows a rekey. */
-  private boolean isRepeatedRekey(Subject peer, TunnelStage stage) {
+  private boolean isRepeatedRekey(RecordSubjectId peer, TunnelStage stage) {
     if (stage == TunnelStage.REKEYED) {
       return !rekeyed.add(peer);
     }
@@ -235,7 +235,7 @@ public final class PlanAndPathChangeReporter {
    * Returns a report of a tunnel's current state, marked as preexisting because the authority may
    * already know it.
    */
-  private Report.Tunnel currentState(PeerPlan peer) {
+  private Report.Tunnel currentState(PeerTunnelPlan peer) {
     var now = pathStates.getOrDefault(peer.peer(), PathState.NONE);
     var stage = Objects.requireNonNullElse(stage(PathState.NONE, now), TunnelStage.PLANNED);
     var rule = rule(PathKind.NONE, now.pathKind(), stage);
@@ -277,7 +277,7 @@ public final class PlanAndPathChangeReporter {
     };
   }
 
-  private static Set<String> endpoints(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
+  private static Set<String> endpoints(PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed) {
     var endpoints = new HashSet<String>();
     var connection = peer.connection();
     if (connection != null) {
@@ -299,11 +299,11 @@ public final class PlanAndPathChangeReporter {
   }
 
   private static Report.Tunnel tunnel(
-      Subject peer, TunnelStage stage, PathKind pathKind, ReportCause cause) {
+      RecordSubjectId peer, TunnelStage stage, PathKind pathKind, AuditEventCause cause) {
     return new Report.Tunnel(peer, stage, pathKind, cause);
   }
 
-  private static ReportCause cause(String what, PeerPlan peer) {
-    return ReportCause.of(what + "; " + peer.reason().rule(), peer.reason().records());
+  private static AuditEventCause cause(String what, PeerTunnelPlan peer) {
+    return AuditEventCause.of(what + "; " + peer.reason().rule(), peer.reason().records());
   }
 }

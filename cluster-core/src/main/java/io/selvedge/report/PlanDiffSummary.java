@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.plan.HostResource;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.HostNetworkResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PlannedHostResource;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class PlanDiffSummary {
   private int added;
   private int removed;
-  private @Nullable ReportCause addedFor;
-  private @Nullable ReportCause removedFor;
+  private @Nullable AuditEventCause addedFor;
+  private @Nullable AuditEventCause removedFor;
 
   private PlanDiffSummary() {}
 
@@ -27,21 +27,22 @@ final class PlanDiffSummary {
    * Returns the report for a plan change, or null if both plans have the same resources, regardless
    * of their reasons.
    */
-  static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
+  static Report.@Nullable PlanChanged between(
+      @Nullable NodeNetworkPlan before, NodeNetworkPlan next) {
     var change = new PlanDiffSummary();
-    change.count(before, next, Plan::ip);
-    change.count(before, next, Plan::filter);
-    change.count(before, next, Plan::cni);
-    change.count(before, next, Plan::relay);
-    change.count(before, next, Plan::direct);
+    change.count(before, next, NodeNetworkPlan::ip);
+    change.count(before, next, NodeNetworkPlan::filter);
+    change.count(before, next, NodeNetworkPlan::cni);
+    change.count(before, next, NodeNetworkPlan::relay);
+    change.count(before, next, NodeNetworkPlan::direct);
     var cause = change.addedFor != null ? change.addedFor : change.removedFor;
     return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
   }
 
-  private <R extends HostResource> void count(
-      @Nullable Plan before,
-      Plan next,
-      Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> part) {
+  private <R extends HostNetworkResource> void count(
+      @Nullable NodeNetworkPlan before,
+      NodeNetworkPlan next,
+      Function<NodeNetworkPlan, PersistentSortedMap<String, PlannedHostResource<R>>> part) {
     var now = part.apply(next);
     if (before == null) {
       now.values().forEach(this::countAdded);
@@ -57,17 +58,17 @@ final class PlanDiffSummary {
         removed++;
         if (removedFor == null) {
           var reason = previous.reason();
-          removedFor = ReportCause.of("no longer applies: " + reason.rule(), reason.records());
+          removedFor = AuditEventCause.of("no longer applies: " + reason.rule(), reason.records());
         }
       }
     }
   }
 
-  private void countAdded(PlannedResource<?> planned) {
+  private void countAdded(PlannedHostResource<?> planned) {
     added++;
     if (addedFor == null) {
       var reason = planned.reason();
-      addedFor = ReportCause.of(reason.rule(), reason.records());
+      addedFor = AuditEventCause.of(reason.rule(), reason.records());
     }
   }
 }

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Report.LostReportsPlaceholder;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.FromNode;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link
- * Outbox}. Reports are numbered within an epoch, and a node requests a new epoch when it may have
- * lost its numbering. The inbox accepts each sequence number once, in order, and never from an
- * earlier epoch. A batch that arrives out of order is ignored, and the node retransmits it.
+ * AuditReportOutbox}. Reports are numbered within an epoch, and a node requests a new epoch when it
+ * may have lost its numbering. The inbox accepts each sequence number once, in order, and never
+ * from an earlier epoch. A batch that arrives out of order is ignored, and the node retransmits it.
  *
  * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under
  * a new key, and reports received under the old key must not be accepted again.
@@ -45,11 +45,11 @@ public record ReceivedReportTracker(
       new ReceivedReportTracker(0, 0, new TreeMap<>(), false);
 
   public ReceivedReportTracker {
-    upTo = Immutable.sortedMap(upTo);
+    upTo = ImmutableCopies.sortedMap(upTo);
   }
 
   /** A report with its first sequence number. A gap report covers several numbers. */
-  public record NumberedReport(long number, TimestampedReport timestamped) {}
+  public record NumberedReport(long number, TimestampedAuditReport timestamped) {}
 
   /**
    * A range of report sequence numbers that the journal has lost. The node discarded these reports
@@ -164,11 +164,11 @@ public record ReceivedReportTracker(
   /**
    * Returns the remainder of a gap report whose first sequence numbers have already been accepted.
    */
-  private static NumberedReport rest(TimestampedReport reported, long accepted, long last) {
+  private static NumberedReport rest(TimestampedAuditReport reported, long accepted, long last) {
     var gap = (LostReportsPlaceholder) reported.report();
     var rest = new LostReportsPlaceholder(gap.reason(), last - accepted, gap.since());
     return new NumberedReport(
-        accepted + 1, new TimestampedReport(reported.at(), reported.hlc(), rest));
+        accepted + 1, new TimestampedAuditReport(reported.at(), reported.hlc(), rest));
   }
 
   private static SortedMap<Long, Long> latest(TreeMap<Long, Long> all) {

@@ -4,7 +4,7 @@ package io.selvedge.report;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report.LostReportsPlaceholder;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,18 +27,18 @@ record RestoredOutboxState(
     long previousEpochLast,
     long last,
     HybridTimestamp hlc,
-    List<StoredReport> reports) {
+    List<QueuedAuditReport> reports) {
   RestoredOutboxState {
     reports = List.copyOf(reports);
   }
 
-  static RestoredOutboxState of(List<OutboxLine> lines, boolean damaged, Instant now) {
+  static RestoredOutboxState of(List<ReportOutboxEntry> lines, boolean damaged, Instant now) {
     return new Replayer().all(lines).result(damaged, now);
   }
 
   /** Accumulates the outbox state line by line. */
   private static final class Replayer {
-    private final Deque<StoredReport> reports = new ArrayDeque<>();
+    private final Deque<QueuedAuditReport> reports = new ArrayDeque<>();
     private boolean hasHead;
     private long current;
     private long highest;
@@ -46,26 +46,26 @@ record RestoredOutboxState(
     private long last;
     private HybridTimestamp hlc = HybridTimestamp.ZERO;
 
-    Replayer all(List<OutboxLine> lines) {
+    Replayer all(List<ReportOutboxEntry> lines) {
       for (var line : lines) {
         switch (line) {
-          case OutboxLine.Header head -> head(head);
-          case OutboxLine.ReportLine(long epoch, long number, var timestamped) ->
-              entry(epoch, StoredReport.of(number, timestamped));
-          case OutboxLine.Acknowledged(long epoch, long upTo) -> acknowledged(epoch, upTo);
+          case ReportOutboxEntry.Header head -> head(head);
+          case ReportOutboxEntry.ReportLine(long epoch, long number, var timestamped) ->
+              entry(epoch, QueuedAuditReport.of(number, timestamped));
+          case ReportOutboxEntry.Acknowledged(long epoch, long upTo) -> acknowledged(epoch, upTo);
         }
       }
       return this;
     }
 
-    private void head(OutboxLine.Header head) {
+    private void head(ReportOutboxEntry.Header head) {
       hasHead = true;
       current = head.epoch();
       hlc = hlc.max(head.hlc());
       number(head.epoch(), head.last());
     }
 
-    private void entry(long epoch, StoredReport next) {
+    private void entry(long epoch, QueuedAuditReport next) {
       if (next.first() <= last && !reports.isEmpty()) {
         return; // Skip a duplicate number. The first report is never skipped, in case the
         // number in the head line is corrupt.
@@ -76,8 +76,8 @@ record RestoredOutboxState(
             new LostReportsPlaceholder(
                 LostReportsPlaceholder.LossCause.DISK, next.first() - last - 1, before);
         reports.add(
-            StoredReport.of(
-                last + 1, new TimestampedReport(next.timestamped().at(), before, lost)));
+            QueuedAuditReport.of(
+                last + 1, new TimestampedAuditReport(next.timestamped().at(), before, lost)));
       }
       reports.add(next);
       hlc = hlc.max(next.hlc());
@@ -105,7 +105,7 @@ record RestoredOutboxState(
     private void acknowledged(long epoch, long upTo) {
       if (epoch == current || !hasHead) {
         number(epoch, upTo);
-        Outbox.drop(reports, upTo);
+        AuditReportOutbox.drop(reports, upTo);
       }
     }
 
@@ -117,7 +117,8 @@ record RestoredOutboxState(
       }
       var clock = new HybridClock(hlc);
       var lost = new LostReportsPlaceholder(LostReportsPlaceholder.LossCause.DISK, 1, hlc);
-      reports.add(StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), lost)));
+      reports.add(
+          QueuedAuditReport.of(last + 1, new TimestampedAuditReport(now, clock.next(now), lost)));
       return new RestoredOutboxState(
           0, highest, highestLast, last + 1, clock.last(), new ArrayList<>(reports));
     }

@@ -61,7 +61,7 @@ record TimeoutConnection(SocketChannel channel, Duration timeout) implements Aut
   }
 
   private boolean abort() {
-    Sockets.closeQuietly(channel);
+    SocketOperations.closeQuietly(channel);
     return false;
   }
 

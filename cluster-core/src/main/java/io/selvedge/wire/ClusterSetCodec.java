@@ -16,8 +16,8 @@ import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
 import static io.selvedge.wire.ProtobufFieldConverter.set;
 import static io.selvedge.wire.ProtobufFieldConverter.text;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedService;
@@ -127,7 +127,7 @@ final class ClusterSetCodec {
                 retained,
                 proto.getLeft(),
                 proto.getGeneration(),
-                new AddressTranslation(own, aliases)));
+                new ClusterCidrTranslation(own, aliases)));
   }
 
   private static List<PrefixPairProto> pairs(SortedMap<Cidr, Cidr> exposedByLocal) {

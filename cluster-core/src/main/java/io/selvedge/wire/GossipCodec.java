@@ -46,7 +46,7 @@ public final class GossipCodec {
 
   /** Returns the encoded size of a message in bytes, without encoding it. */
   public static int size(GossipMessage message) {
-    return EncodedMessageSize.of(message);
+    return GossipMessageSizeCalculator.of(message);
   }
 
   /**

@@ -4,7 +4,7 @@ package io.selvedge.wire;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ public sealed interface GossipMessage {
    * @param first the index of the bucket that the first digest belongs to
    * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
    */
-  record BucketDigests(@Nullable Scope scope, int bits, int first, Bytes digests)
+  record BucketDigests(@Nullable ReplicationScope scope, int bits, int first, Bytes digests)
       implements GossipMessage {
     /** The maximum number of hash bits that select a bucket. */
     public static final int BITS_MAX = 10;
@@ -78,14 +78,17 @@ public sealed interface GossipMessage {
   }
 
   /** The digest of all stored records in one scope. Equal digests imply equal records. */
-  record ScopeDigest(Scope scope, Bytes digest) {}
+  record ScopeDigest(ReplicationScope scope, Bytes digest) {}
 
   /**
    * Lists the versions of all the sender's records in one scope, within a range of record
    * identifiers (slot hashes).
    */
   record VersionListing(
-      Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<ListedRecord> records)
+      ReplicationScope scope,
+      @Nullable Bytes after,
+      @Nullable Bytes upTo,
+      List<ListedRecord> records)
       implements GossipMessage {
     public VersionListing {
       records = List.copyOf(records);
@@ -109,7 +112,7 @@ public sealed interface GossipMessage {
    * Requests records of one scope from the receiver. {@code slots} contains the identifiers of the
    * requested records.
    */
-  record Pull(Scope scope, List<Bytes> slots) implements GossipMessage {
+  record Pull(ReplicationScope scope, List<Bytes> slots) implements GossipMessage {
     public Pull {
       slots = List.copyOf(slots);
     }

@@ -23,33 +23,33 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
-import io.selvedge.model.Role;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.wire.proto.ActiveConnectorsProto;
 import io.selvedge.wire.proto.ApiServerProto;
 import io.selvedge.wire.proto.ClusterAdmissionProto;
@@ -99,9 +99,9 @@ final class PayloadCodec {
           case Payload.Community community -> community(community);
           case Payload.Endpoint endpoint -> endpoint(endpoint);
           case Payload.ObservedNatEndpoint observation -> observation(observation);
-          case Payload.Revocation revocation -> TrustCodec.revocation(revocation);
-          case Payload.TrustBundle bundle -> TrustCodec.bundle(bundle);
-          case Payload.Roster roster -> TrustCodec.roster(roster);
+          case Payload.Revocation revocation -> TrustRecordCodec.revocation(revocation);
+          case Payload.TrustBundle bundle -> TrustRecordCodec.bundle(bundle);
+          case Payload.Roster roster -> TrustRecordCodec.roster(roster);
           case ServiceSpec service -> ServiceCodec.service(service);
           case LocalServicePods pods -> ServiceCodec.pods(pods);
           case PeerLatencies latencies -> ServiceCodec.latencies(latencies);
@@ -112,8 +112,8 @@ final class PayloadCodec {
           case MemberClusterProfile profile -> ClusterSetCodec.profile(profile);
           case ExportedService export -> ClusterSetCodec.export(export);
           case RemoteClusterRoutes routes -> ClusterSetCodec.routes(routes);
-          case ExportedEdge edge -> RemoteEdgeCodec.edge(edge);
-          case RemoteEdgeTunnels tunnels -> RemoteEdgeCodec.tunnels(tunnels);
+          case ExportedEdge edge -> RemoteClusterEdgeRecordCodec.edge(edge);
+          case RemoteEdgeTunnels tunnels -> RemoteClusterEdgeRecordCodec.tunnels(tunnels);
           case PolicySnapshotIndex index -> PolicyRecordCodec.index(index);
           case PolicySnapshotBucket bucket -> PolicyRecordCodec.bucket(bucket);
           case NodePods pods -> PolicyRecordCodec.nodePods(pods);
@@ -130,9 +130,9 @@ final class PayloadCodec {
       case 3 -> community(CommunityProto.parseFrom(bytes));
       case 4 -> endpoint(EndpointProto.parseFrom(bytes));
       case 5 -> observation(ObservationProto.parseFrom(bytes));
-      case 6 -> TrustCodec.revocation(RevocationProto.parseFrom(bytes));
-      case 7 -> TrustCodec.bundle(TrustBundleProto.parseFrom(bytes));
-      case 8 -> TrustCodec.roster(RosterProto.parseFrom(bytes));
+      case 6 -> TrustRecordCodec.revocation(RevocationProto.parseFrom(bytes));
+      case 7 -> TrustRecordCodec.bundle(TrustBundleProto.parseFrom(bytes));
+      case 8 -> TrustRecordCodec.roster(RosterProto.parseFrom(bytes));
       case 9 -> ServiceCodec.service(ServiceSpecProto.parseFrom(bytes));
       case 10 -> ServiceCodec.pods(LocalPodsProto.parseFrom(bytes));
       case 11 -> ServiceCodec.latencies(PeerLatenciesProto.parseFrom(bytes));
@@ -147,8 +147,8 @@ final class PayloadCodec {
       case 20 -> PolicyRecordCodec.bucket(PolicyBucketProto.parseFrom(bytes));
       case 21 -> PolicyRecordCodec.nodePods(NodePodsProto.parseFrom(bytes));
       case 22 -> PolicyRecordCodec.podAddresses(PodAddressesProto.parseFrom(bytes));
-      case 23 -> RemoteEdgeCodec.tunnels(RemoteEdgeTunnelsProto.parseFrom(bytes));
-      case 24 -> RemoteEdgeCodec.edge(ExportedEdgeProto.parseFrom(bytes));
+      case 23 -> RemoteClusterEdgeRecordCodec.tunnels(RemoteEdgeTunnelsProto.parseFrom(bytes));
+      case 24 -> RemoteClusterEdgeRecordCodec.edge(ExportedEdgeProto.parseFrom(bytes));
       default -> null;
     };
   }
@@ -212,14 +212,16 @@ final class PayloadCodec {
         proto.getRequirePostQuantum());
   }
 
-  private static FabricDns dns(FabricSettingsProto proto) throws MalformedRecordException {
+  private static FabricDnsSettings dns(FabricSettingsProto proto) throws MalformedRecordException {
     var forwards = new TreeMap<String, List<String>>();
     proto.getDnsForwardsList().forEach(each -> forwards.put(each.getZone(), each.getServersList()));
     return checked(
-        "settings.dns_forwards", () -> new FabricDns(forwards, proto.getKubeDnsNotRedirected()));
+        "settings.dns_forwards",
+        () -> new FabricDnsSettings(forwards, proto.getKubeDnsNotRedirected()));
   }
 
-  private static CloudNetwork cloud(FabricSettingsProto proto) throws MalformedRecordException {
+  private static CloudPodNetworkSettings cloud(FabricSettingsProto proto)
+      throws MalformedRecordException {
     var pairs = addresses("settings.cloud_hosts", proto.getCloudHostsList());
     var hosts = new TreeMap<IpAddress, IpAddress>();
     for (int i = 0; i < pairs.size(); i += 2) {
@@ -243,13 +245,13 @@ final class PayloadCodec {
           address("settings.api_servers.address", server.getAddress()),
           portNumber("settings.api_servers.port", server.getPort()));
     }
-    return new CloudNetwork(
+    return new CloudPodNetworkSettings(
         cni, cidrs("settings.cloud_pods", proto.getCloudPodsList()), hosts, apiServers);
   }
 
-  private static SortedMap<Subject, List<IpAddress>> connectors(List<ConnectorProto> protos)
+  private static SortedMap<RecordSubjectId, List<IpAddress>> connectors(List<ConnectorProto> protos)
       throws MalformedRecordException {
-    var connectors = new TreeMap<Subject, List<IpAddress>>();
+    var connectors = new TreeMap<RecordSubjectId, List<IpAddress>>();
     for (var proto : protos) {
       var node = subject("settings.connectors.subject", proto.getSubject());
       var addresses =
@@ -264,7 +266,7 @@ final class PayloadCodec {
   private static NodeGrantProto grant(Payload.NodeGrant grant) {
     return NodeGrantProto.newBuilder()
         .setName(grant.name())
-        .addAllRoles(Texts.of(grant.roles()))
+        .addAllRoles(TextFormatting.of(grant.roles()))
         .setSite(grant.site())
         .setZone(grant.zone())
         .setRegion(grant.region())
@@ -272,7 +274,7 @@ final class PayloadCodec {
         .addAllPodCidrs(cidrs(grant.podCidrs()))
         .addAllPublicAddresses(addresses(grant.publicAddresses()))
         .addAllCommunities(grant.communities())
-        .addAllBackbone(Texts.of(grant.backbone()))
+        .addAllBackbone(TextFormatting.of(grant.backbone()))
         .setRecordKey(byteString(grant.recordKey()))
         .setIkeKey(byteString(grant.ikeKey()))
         .setPublicPort(grant.publicPort())
@@ -295,7 +297,7 @@ final class PayloadCodec {
         set("grant.backbone", proto.getBackboneList(), ProtobufFieldConverter::subject),
         recordKey("grant.record_key", proto.getRecordKey()),
         checked("grant.ike_key", () -> new IkeKey(bytes(proto.getIkeKey()))),
-        new CloudToEdgeAccess(
+        new CloudToEdgeAccessSettings(
             proto.getCloudDenied(),
             set(
                 "grant.node_addresses",
@@ -308,9 +310,9 @@ final class PayloadCodec {
    * Decodes the roles of a node. Roles from newer versions are ignored, so that the known roles
    * still apply.
    */
-  private static SortedSet<Role> roles(List<String> names) {
-    var roles = new TreeSet<Role>();
-    for (var role : Role.values()) {
+  private static SortedSet<NodeRole> roles(List<String> names) {
+    var roles = new TreeSet<NodeRole>();
+    for (var role : NodeRole.values()) {
       if (names.contains(role.toString())) {
         roles.add(role);
       }
@@ -321,7 +323,7 @@ final class PayloadCodec {
   private static CommunityProto community(Payload.Community community) {
     return CommunityProto.newBuilder()
         .setName(community.name())
-        .addAllMembers(Texts.of(community.members()))
+        .addAllMembers(TextFormatting.of(community.members()))
         .build();
   }
 
@@ -363,7 +365,7 @@ final class PayloadCodec {
 
   private static ActiveConnectorsProto activeConnectors(ActiveConnectors activeConnectors) {
     return ActiveConnectorsProto.newBuilder()
-        .addAllConnectors(Texts.of(activeConnectors.connectors()))
+        .addAllConnectors(TextFormatting.of(activeConnectors.connectors()))
         .build();
   }
 

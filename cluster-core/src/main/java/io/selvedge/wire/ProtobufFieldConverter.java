@@ -10,8 +10,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.wire.proto.CidrProto;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -139,18 +139,18 @@ final class ProtobufFieldConverter {
     return value;
   }
 
-  static Subject subject(String field, String value) throws MalformedRecordException {
+  static RecordSubjectId subject(String field, String value) throws MalformedRecordException {
     text(field, value);
-    return checked(field, () -> Subject.parse(value));
+    return checked(field, () -> RecordSubjectId.parse(value));
   }
 
   /**
    * Parses a scope and requires its canonical form, because alternative spellings would produce
    * different digests.
    */
-  static Scope scope(String field, String value) throws MalformedRecordException {
+  static ReplicationScope scope(String field, String value) throws MalformedRecordException {
     text(field, value);
-    var scope = checked(field, () -> Scope.parse(value));
+    var scope = checked(field, () -> ReplicationScope.parse(value));
     if (!scope.toString().equals(value) || value.endsWith(":")) {
       throw new MalformedRecordException(field, "'" + value + "' is not a valid scope");
     }

@@ -9,13 +9,13 @@ import static io.selvedge.wire.ProtobufFieldConverter.positive;
 import static io.selvedge.wire.ProtobufFieldConverter.set;
 import static io.selvedge.wire.ProtobufFieldConverter.subject;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Texts;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.proto.CauseProto;
 import io.selvedge.wire.proto.DriftRepairedProto;
 import io.selvedge.wire.proto.FaultProto;
@@ -43,7 +43,7 @@ public final class ReportCodec {
 
   private ReportCodec() {}
 
-  public static Bytes encode(TimestampedReport reported) {
+  public static Bytes encode(TimestampedAuditReport reported) {
     if (reported.report() instanceof Report.Unknown(var raw)) {
       return raw;
     }
@@ -54,15 +54,15 @@ public final class ReportCodec {
    * Decodes a report. A type unknown to this version becomes {@link Report.Unknown}, which is
    * forwarded unchanged.
    */
-  public static TimestampedReport decode(Bytes bytes) throws MalformedRecordException {
+  public static TimestampedAuditReport decode(Bytes bytes) throws MalformedRecordException {
     var proto = parsed("reported", TimestampedReportProto.parser(), bytes.toArray());
-    return new TimestampedReport(
+    return new TimestampedAuditReport(
         checked("reported.at", () -> Instant.ofEpochMilli(proto.getAt())),
         hlc("reported.hlc", proto.getHlc()),
         report(proto, bytes));
   }
 
-  private static TimestampedReportProto proto(TimestampedReport reported) {
+  private static TimestampedReportProto proto(TimestampedAuditReport reported) {
     var proto =
         TimestampedReportProto.newBuilder()
             .setAt(reported.at().toEpochMilli())
@@ -87,7 +87,7 @@ public final class ReportCodec {
           proto.setInventory(
               InventoryProto.newBuilder()
                   .setAfter(after == null ? "" : after.toString())
-                  .addAllPeers(Texts.of(peers))
+                  .addAllPeers(TextFormatting.of(peers))
                   .setOpen(open));
       case Report.RecordRejected(var from, int times, var cause) ->
           proto.setRecordRejected(
@@ -211,7 +211,7 @@ public final class ReportCodec {
                 GAP_REASONS.get(reason - 1), proto.getNumbers(), since));
   }
 
-  private static CauseProto cause(ReportCause cause) {
+  private static CauseProto cause(AuditEventCause cause) {
     return CauseProto.newBuilder()
         .setRule(cause.rule())
         .addAllRecords(cause.records())
@@ -219,10 +219,10 @@ public final class ReportCodec {
         .build();
   }
 
-  private static ReportCause cause(CauseProto proto) throws MalformedRecordException {
+  private static AuditEventCause cause(CauseProto proto) throws MalformedRecordException {
     return checked(
         "cause",
-        () -> new ReportCause(proto.getRule(), proto.getRecordsList(), proto.getPreexisting()));
+        () -> new AuditEventCause(proto.getRule(), proto.getRecordsList(), proto.getPreexisting()));
   }
 
   static HlcProto hlc(HybridTimestamp hlc) {

@@ -4,7 +4,7 @@ package io.selvedge.wire;
 
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import java.util.List;
 
 /**
@@ -41,7 +41,7 @@ public sealed interface ReportMessage {
    * @param base the lowest sequence number that the node still stores
    * @param first the sequence number of the first report in the batch
    */
-  record Batch(long epoch, long base, long first, List<TimestampedReport> reports)
+  record Batch(long epoch, long base, long first, List<TimestampedAuditReport> reports)
       implements FromNode {
     public Batch {
       reports = List.copyOf(reports);

@@ -12,7 +12,7 @@ import static io.selvedge.wire.ProtobufFieldConverter.recordKey;
 
 import com.google.protobuf.ByteString;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.proto.AckProto;
 import io.selvedge.wire.proto.BatchProto;
 import io.selvedge.wire.proto.HelloProto;
@@ -89,7 +89,7 @@ public final class ReportMessageCodec {
             new ReportMessage.Batch(proto.getEpoch(), proto.getBase(), proto.getFirst(), reports));
   }
 
-  private static TimestampedReport reported(String field, ByteString bytes)
+  private static TimestampedAuditReport reported(String field, ByteString bytes)
       throws MalformedRecordException {
     return ReportCodec.decode(bytes(bytes));
   }

@@ -23,6 +23,7 @@ import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.PeerLatencies;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
@@ -34,7 +35,6 @@ import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
 import io.selvedge.model.ServiceSpec.TrafficDistribution;
-import io.selvedge.model.Subject;
 import io.selvedge.wire.proto.ClusterSetExportProto;
 import io.selvedge.wire.proto.LocalPodProto;
 import io.selvedge.wire.proto.LocalPodsProto;
@@ -293,7 +293,7 @@ final class ServiceCodec {
         proto.getDistancesCount(),
         proto.getPeersCount(),
         proto.getPeersCount());
-    var distances = new TreeMap<Subject, Integer>();
+    var distances = new TreeMap<RecordSubjectId, Integer>();
     for (int i = 0; i < proto.getPeersCount(); i++) {
       distances.put(
           subject("latencies.peers", proto.getPeers(i)),

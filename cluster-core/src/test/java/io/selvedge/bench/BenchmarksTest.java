@@ -47,7 +47,7 @@ class BenchmarksTest {
 
   @Test
   void viewBenchmarkChangesView() {
-    var benchmark = new ViewBenchmark();
+    var benchmark = new TrustedFabricViewBenchmark();
     benchmark.setUp();
     var full = benchmark.full();
     assertThat(benchmark.afterAnEndpointMoved()).isNotEqualTo(full);
@@ -56,7 +56,7 @@ class BenchmarksTest {
 
   @Test
   void planBenchmarkMatchesFullPlan() {
-    var benchmark = new PlanBenchmark();
+    var benchmark = new NodeNetworkPlanBenchmark();
     benchmark.setUp();
     assertThat(benchmark.full().peers()).hasSize(100);
     var moved = benchmark.afterAnEndpointMoved();

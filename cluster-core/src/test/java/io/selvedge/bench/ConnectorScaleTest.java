@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeCore;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.core.NodeAgentStateMachine;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.OverlayCluster;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Arrays;
@@ -31,23 +31,23 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests that one change costs a connector the same work in a small and in a large fabric. The work
- * is measured as the bytes that the view, the planner and {@link NodeCore} allocate.
+ * is measured as the bytes that the view, the planner and {@link NodeAgentStateMachine} allocate.
  */
 class ConnectorScaleTest {
   private static final int COMMUNITY = 10;
   private static final int SMALL = 100;
   private static final int LARGE = 1_600;
   private static final int REPETITIONS = 8;
-  private static final CloudNetwork FLANNEL =
-      new CloudNetwork(
-          CloudNetwork.Cni.FLANNEL,
+  private static final CloudPodNetworkSettings FLANNEL =
+      new CloudPodNetworkSettings(
+          CloudPodNetworkSettings.Cni.FLANNEL,
           new TreeSet<>(List.of(Cidr.parse("10.0.0.0/24"))),
           new TreeMap<>(),
           new TreeMap<>());
 
   @Test
   void workDoesNotDependOnTheFleetSize() {
-    for (var cloud : List.of(CloudNetwork.NONE, FLANNEL)) {
+    for (var cloud : List.of(CloudPodNetworkSettings.NONE, FLANNEL)) {
       var small = costs(new LargeFabric(SMALL, COMMUNITY, cloud));
       var large = costs(new LargeFabric(LARGE, COMMUNITY, cloud));
       small.forEach((change, bytes) ->
@@ -76,8 +76,9 @@ class ConnectorScaleTest {
   private static long costInClusterSet(int edges) {
     var cluster = OverlayCluster.EQUAL_FLANNEL;
     var joined = cluster.joined();
-    var template = joined.stored(new Scope.OfNode(cluster.keys().subject(OverlayCluster.EDGE)));
-    var added = new TreeMap<Scope, List<DecodedRecord>>();
+    var template =
+        joined.stored(new ReplicationScope.OfNode(cluster.keys().subject(OverlayCluster.EDGE)));
+    var added = new TreeMap<ReplicationScope, List<DecodedRecord>>();
     for (var record : new LargeFabric(edges, COMMUNITY).records()) {
       var header = record.header();
       if (record.payload() instanceof NodeGrant grant && grant.isEdge()) {
@@ -95,7 +96,7 @@ class ConnectorScaleTest {
     assertThat(view.grants()).hasSizeGreaterThan(edges / 2);
     var connector = new Connector(cluster.keys().subject(OverlayCluster.CONNECTOR), view);
     return connector.cost(
-        n -> Map.of(new Scope.OfNode(LargeFabric.subject(20 + (int) n)), List.of()));
+        n -> Map.of(new ReplicationScope.OfNode(LargeFabric.subject(20 + (int) n)), List.of()));
   }
 
   private static Map<String, Long> costs(LargeFabric fabric) {
@@ -111,19 +112,19 @@ class ConnectorScaleTest {
 
   /** A connector that applies every plan at once. */
   private static final class Connector {
-    private final NodeCore core;
-    private View view;
+    private final NodeAgentStateMachine core;
+    private TrustedFabricView view;
 
-    Connector(Subject self, View view) {
+    Connector(RecordSubjectId self, TrustedFabricView view) {
       var pause = Duration.ofSeconds(1);
-      var planner = new IncrementalPlanner(self, PlanBenchmark.DEFAULTS);
-      this.core = new NodeCore(planner::next, pause, Backoff.between(pause, pause));
+      var planner = new IncrementalPlanner(self, NodeNetworkPlanBenchmark.DEFAULTS);
+      this.core = new NodeAgentStateMachine(planner::next, pause, Backoff.between(pause, pause));
       this.view = view;
       update(Map.of());
     }
 
     /** Returns the median of the bytes that are allocated for a series of changes. */
-    long cost(LongFunction<Map<Scope, List<DecodedRecord>>> changes) {
+    long cost(LongFunction<Map<ReplicationScope, List<DecodedRecord>>> changes) {
       var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
       var bytes = new long[REPETITIONS];
       for (int i = 0; i < REPETITIONS; i++) {
@@ -138,12 +139,12 @@ class ConnectorScaleTest {
       return bytes[REPETITIONS / 2];
     }
 
-    private void update(Map<Scope, List<DecodedRecord>> change) {
+    private void update(Map<ReplicationScope, List<DecodedRecord>> change) {
       view = view.update(change);
-      for (var effect : core.on(new NodeInput.ViewUpdated(view))) {
-        if (effect instanceof NodeEffect.Reconcile pass) {
-          core.on(new NodeInput.PlanApplied(pass.plan()));
-        } else if (effect instanceof NodeEffect.SetPlanningFault fault) {
+      for (var effect : core.on(new NodeAgentInputEvent.ViewUpdated(view))) {
+        if (effect instanceof NodeAgentEffect.Reconcile pass) {
+          core.on(new NodeAgentInputEvent.PlanApplied(pass.plan()));
+        } else if (effect instanceof NodeAgentEffect.SetPlanningFault fault) {
           throw new AssertionError(fault);
         }
       }

@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.gossip.Gossip;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.GossipStateMachine;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -23,24 +23,24 @@ import java.util.TreeMap;
 
 /** An edge and a connector that exchange gossip messages in one thread, without a network. */
 final class GossipPair {
-  private static final Subject CONNECTOR = LargeFabric.subject(0);
-  private static final Subject EDGE = LargeFabric.subject(1);
+  private static final RecordSubjectId CONNECTOR = LargeFabric.subject(0);
+  private static final RecordSubjectId EDGE = LargeFabric.subject(1);
 
   private final Random random = new Random(1);
   private final LargeFabric fabric;
-  private final Gossip connector;
-  private final Gossip edge;
+  private final GossipStateMachine connector;
+  private final GossipStateMachine edge;
   private final Queue<InFlight> inFlight = new ArrayDeque<>();
   private Instant now = Instant.EPOCH;
   private long version = 1;
 
   /** A message in flight. */
-  private record InFlight(Subject from, Gossip.Send send) {}
+  private record InFlight(RecordSubjectId from, GossipStateMachine.Send send) {}
 
   GossipPair(LargeFabric fabric) {
     this.fabric = fabric;
     var records = EdgeRecords.signed(fabric.edgeRecords());
-    connector = node(records, ScopeSubscriptions.ALL);
+    connector = node(records, ReplicationSubscriptions.ALL);
     edge = node(records, fabric.edgeView().subscriptions(EDGE));
     addNeighbour(connector, "cloud", EDGE, new NeighbourInfo("site-0", GossipRateLimitTier.EDGE));
     addNeighbour(
@@ -50,18 +50,21 @@ final class GossipPair {
     }
   }
 
-  private Gossip node(Collection<SignedRecord> records, ScopeSubscriptions subscriptions) {
+  private GossipStateMachine node(
+      Collection<SignedRecord> records, ReplicationSubscriptions subscriptions) {
     var gossip =
-        new Gossip(Set.of(), new IndexedRecordSet(records), _ -> true, GossipSettings.DEFAULT);
-    gossip.on(new Gossip.SubscriptionsChanged(subscriptions), now, random);
-    gossip.on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY), now, random);
+        new GossipStateMachine(
+            Set.of(), new IndexedRecordSet(records), _ -> true, GossipSettings.DEFAULT);
+    gossip.on(new GossipStateMachine.SubscriptionsChanged(subscriptions), now, random);
+    gossip.on(new GossipStateMachine.QuotasChanged(_ -> RecordQuota.AUTHORITY), now, random);
     return gossip;
   }
 
-  private void addNeighbour(Gossip gossip, String site, Subject other, NeighbourInfo info) {
+  private void addNeighbour(
+      GossipStateMachine gossip, String site, RecordSubjectId other, NeighbourInfo info) {
     var live = new TreeMap<>(Map.of(other, info));
     gossip.on(
-        new Gossip.NeighboursChanged(
+        new GossipStateMachine.NeighboursChanged(
             site,
             info.isConnectorOrAuthority()
                 ? GossipRateLimitTier.EDGE
@@ -93,15 +96,15 @@ final class GossipPair {
 
   private int tick() {
     now = now.plus(GossipSettings.DEFAULT.tick());
-    enqueue(CONNECTOR, connector.on(new Gossip.Tick(), now, random));
-    enqueue(EDGE, edge.on(new Gossip.Tick(), now, random));
+    enqueue(CONNECTOR, connector.on(new GossipStateMachine.Tick(), now, random));
+    enqueue(EDGE, edge.on(new GossipStateMachine.Tick(), now, random));
     return deliver();
   }
 
   /** Publishes a new record version on the connector, and then behaves like {@link #poll}. */
   int changeAndPoll() {
     var moved = fabric.endpoint(2, ++version);
-    var published = new Gossip.RecordsPublished(EdgeRecords.signed(List.of(moved)));
+    var published = new GossipStateMachine.RecordsPublished(EdgeRecords.signed(List.of(moved)));
     enqueue(CONNECTOR, connector.on(published, now, random));
     return poll();
   }
@@ -111,16 +114,16 @@ final class GossipPair {
     while (!inFlight.isEmpty()) {
       var next = inFlight.remove();
       var to = next.send().to();
-      var received = new Gossip.MessageReceived(next.from(), next.send().message());
+      var received = new GossipStateMachine.MessageReceived(next.from(), next.send().message());
       enqueue(to, (to.equals(EDGE) ? edge : connector).on(received, now, random));
       messages++;
     }
     return messages;
   }
 
-  private void enqueue(Subject from, List<Gossip.Effect> effects) {
+  private void enqueue(RecordSubjectId from, List<GossipStateMachine.Effect> effects) {
     for (var effect : effects) {
-      if (effect instanceof Gossip.Send send) {
+      if (effect instanceof GossipStateMachine.Send send) {
         inFlight.add(new InFlight(from, send));
       }
     }

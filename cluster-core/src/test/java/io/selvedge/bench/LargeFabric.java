@@ -4,20 +4,20 @@ package io.selvedge.bench;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -35,71 +35,71 @@ final class LargeFabric {
 
   private final int edges;
   private final int community;
-  private final CloudNetwork cloud;
+  private final CloudPodNetworkSettings cloud;
 
   LargeFabric(int edges, int community) {
-    this(edges, community, CloudNetwork.NONE);
+    this(edges, community, CloudPodNetworkSettings.NONE);
   }
 
-  LargeFabric(int edges, int community, CloudNetwork cloud) {
+  LargeFabric(int edges, int community, CloudPodNetworkSettings cloud) {
     this.cloud = cloud;
     this.edges = edges;
     this.community = community;
   }
 
-  static Subject subject(int number) {
-    return new Subject("plant", "uid-%05d".formatted(number));
+  static RecordSubjectId subject(int number) {
+    return new RecordSubjectId("plant", "uid-%05d".formatted(number));
   }
 
   /** Returns the view of a connector, which contains all records. */
-  View connectorView() {
-    return View.of(records(), AUTHORITY);
+  TrustedFabricView connectorView() {
+    return TrustedFabricView.of(records(), AUTHORITY);
   }
 
   /**
    * Returns the view of an edge in the first Community, which contains the connector and the
    * members of that Community.
    */
-  View edgeView() {
-    return View.of(edgeRecords(), AUTHORITY);
+  TrustedFabricView edgeView() {
+    return TrustedFabricView.of(edgeRecords(), AUTHORITY);
   }
 
   /** Returns the records in a node's scope after its endpoint has changed. */
-  Map<Scope, List<DecodedRecord>> moved(int number, long sequence) {
-    return Map.of(new Scope.OfNode(subject(number)), node(number, 1, sequence));
+  Map<ReplicationScope, List<DecodedRecord>> moved(int number, long sequence) {
+    return Map.of(new ReplicationScope.OfNode(subject(number)), node(number, 1, sequence));
   }
 
   /** Returns the records in a node's scope after the authority has issued a new grant. */
-  Map<Scope, List<DecodedRecord>> granted(int number, long sequence) {
-    return Map.of(new Scope.OfNode(subject(number)), node(number, sequence, 1));
+  Map<ReplicationScope, List<DecodedRecord>> granted(int number, long sequence) {
+    return Map.of(new ReplicationScope.OfNode(subject(number)), node(number, sequence, 1));
   }
 
   /** Returns a node's scope, which is empty for an even sequence number. */
-  Map<Scope, List<DecodedRecord>> addedOrRemoved(int number, long sequence) {
+  Map<ReplicationScope, List<DecodedRecord>> addedOrRemoved(int number, long sequence) {
     return sequence % 2 == 0
-        ? Map.of(new Scope.OfNode(subject(number)), List.of())
+        ? Map.of(new ReplicationScope.OfNode(subject(number)), List.of())
         : granted(number, sequence);
   }
 
   /** Returns the first Community, which lacks its last member for an even sequence number. */
-  Map<Scope, List<DecodedRecord>> regrouped(long sequence) {
+  Map<ReplicationScope, List<DecodedRecord>> regrouped(long sequence) {
     var record = community(0, sequence % 2 == 0 ? community - 1 : community, sequence);
     return Map.of(record.header().scope(), List.of(record));
   }
 
   /** Returns the records in the fabric's scope after the first edges were revoked. */
-  Map<Scope, List<DecodedRecord>> revoked(int count) {
+  Map<ReplicationScope, List<DecodedRecord>> revoked(int count) {
     var records = new ArrayList<>(List.of(settings()));
     for (int number = 1; number <= count; number++) {
       records.add(
           record(
-              new Subject("plant", "key:" + key(number)),
+              new RecordSubjectId("plant", "key:" + key(number)),
               AUTHORITY,
-              new Scope.Fabric(),
+              new ReplicationScope.Fabric(),
               new Payload.Revocation(key(number), "the node was removed"),
               1));
     }
-    return Map.of(new Scope.Fabric(), records);
+    return Map.of(new ReplicationScope.Fabric(), records);
   }
 
   List<DecodedRecord> records() {
@@ -123,24 +123,24 @@ final class LargeFabric {
   }
 
   private DecodedRecord community(int group, int size, long sequence) {
-    var members = new TreeSet<Subject>();
+    var members = new TreeSet<RecordSubjectId>();
     for (int i = 1; i <= size; i++) {
       members.add(subject(group * community + i));
     }
     var name = "line-" + group;
     return record(
-        new Subject("plant", "community:" + name),
+        new RecordSubjectId("plant", "community:" + name),
         AUTHORITY,
-        new Scope.OfCommunity(name),
+        new ReplicationScope.OfCommunity(name),
         new Payload.Community(name, members),
         sequence);
   }
 
   private DecodedRecord settings() {
     return record(
-        new Subject("plant", "fabric"),
+        new RecordSubjectId("plant", "fabric"),
         AUTHORITY,
-        new Scope.Fabric(),
+        new ReplicationScope.Fabric(),
         new Payload.FabricSettings(
             "plant",
             new TreeSet<>(List.of(Cidr.parse("10.0.0.0/8"))),
@@ -150,15 +150,15 @@ final class LargeFabric {
             1400,
             cloud,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false),
         1);
   }
 
   private List<DecodedRecord> node(int number, long granted, long moved) {
     var node = subject(number);
-    var scope = new Scope.OfNode(node);
-    var role = number == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
+    var scope = new ReplicationScope.OfNode(node);
+    var role = number == 0 ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : List.of(NodeRole.EDGE);
     var grant =
         TestPayloads.grant(
             "node" + number,
@@ -184,13 +184,17 @@ final class LargeFabric {
     return record(
         subject(number),
         key(number),
-        new Scope.OfNode(subject(number)),
+        new ReplicationScope.OfNode(subject(number)),
         new Payload.Endpoint(addresses, 500, 1),
         version);
   }
 
   private static DecodedRecord record(
-      Subject subject, RecordPublicKey writer, Scope scope, Payload payload, long sequence) {
+      RecordSubjectId subject,
+      RecordPublicKey writer,
+      ReplicationScope scope,
+      Payload payload,
+      long sequence) {
     return new DecodedRecord(
         new RecordHeader(payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),
         payload);

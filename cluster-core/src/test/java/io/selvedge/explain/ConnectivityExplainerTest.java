@@ -19,7 +19,7 @@ import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectivityExplainerTest {
   private static final long NOW = 1_000_000;
 
-  private final View view =
+  private final TrustedFabricView view =
       Fabrics.view(
           Fabrics.of(
               List.of(

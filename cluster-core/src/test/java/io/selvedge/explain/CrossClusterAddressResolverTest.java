@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TranslatedCluster;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ class CrossClusterAddressResolverTest {
     }
   }
 
-  private static View translatedShanghai() {
+  private static TrustedFabricView translatedShanghai() {
     var records = new HashMap<Object, SignedRecord>();
     Stream.of(
             SHANGHAI.localRecords(BEIJING),
@@ -41,6 +41,6 @@ class CrossClusterAddressResolverTest {
             TranslatedCluster.of(SHANGHAI, "10.192.0.0/16", Map.of()).records(2))
         .forEach(some -> some.forEach(record -> records.put(record.slot(), record)));
     var decoded = records.values().stream().flatMap(each -> each.decode().stream()).toList();
-    return View.of(decoded, SHANGHAI.root().key());
+    return TrustedFabricView.of(decoded, SHANGHAI.root().key());
   }
 }

@@ -13,9 +13,9 @@ import io.selvedge.model.Backoff;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
 import io.selvedge.testing.TestPayloads;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +49,8 @@ class AkkaClusterConfigTest {
       var artery = config.getConfig("akka.remote.artery");
       assertThat(artery.getString("canonical.hostname")).isEqualTo("127.0.77.11");
       assertThat(artery.getString("transport")).isEqualTo("tls-tcp");
-      assertThat(artery.getString("ssl.ssl-engine-provider")).isEqualTo(ArteryTls.class.getName());
+      assertThat(artery.getString("ssl.ssl-engine-provider"))
+          .isEqualTo(AkkaArteryTlsProvider.class.getName());
       assertThat(config.getString("akka.coordinated-shutdown.exit-jvm")).isEqualTo("off");
       assertThat(config.getStringList("akka.cluster.roles")).containsExactly("edge");
     }
@@ -81,11 +82,11 @@ class AkkaClusterConfigTest {
   @Test
   void edgeWithQueryServiceOmitsTypedClusterSerializers() throws Exception {
     try (var nodes = new TestNodes(directory)) {
-      var queries = new RemoteQueryService((_, _) -> "");
+      var queries = new NodeQueryResponder((_, _) -> "");
       var config = AkkaClusterConfig.render(nodes.edge(EDGE1), queries);
       for (var name : List.of("typed-cluster", "reliable-delivery")) {
         assertThat(config.getString("akka.actor.serializers." + name))
-            .isEqualTo(PlaceholderSerializer.class.getName());
+            .isEqualTo(DisabledAkkaSerializer.class.getName());
       }
     }
   }
@@ -106,16 +107,16 @@ class AkkaClusterConfigTest {
   /** The size of a cluster, and so an edge's memory and traffic, depends only on its site. */
   @Test
   void tenThousandEdgesFormOneClusterForEachSite() {
-    var cloud = grant(Role.CONNECTOR, "site-7");
+    var cloud = grant(NodeRole.CONNECTOR, "site-7");
     var edges =
-        IntStream.range(0, 10_000).mapToObj(i -> grant(Role.EDGE, "site-" + i / 10)).toList();
+        IntStream.range(0, 10_000).mapToObj(i -> grant(NodeRole.EDGE, "site-" + i / 10)).toList();
 
     assertThat(edges).noneMatch(edge -> AkkaClusterSettings.shareCluster(cloud, edge));
     assertThat(edges)
         .filteredOn(edge -> AkkaClusterSettings.shareCluster(edges.get(70), edge))
         .hasSize(10);
-    assertThat(AkkaClusterSettings.shareCluster(cloud, grant(Role.CLOUD, "other"))).isTrue();
-    assertThat(AkkaClusterSettings.shareCluster(cloud, grant(Role.AGENT, "site-7"))).isFalse();
+    assertThat(AkkaClusterSettings.shareCluster(cloud, grant(NodeRole.CLOUD, "other"))).isTrue();
+    assertThat(AkkaClusterSettings.shareCluster(cloud, grant(NodeRole.AGENT, "site-7"))).isFalse();
   }
 
   @Test
@@ -148,7 +149,7 @@ class AkkaClusterConfigTest {
     }
   }
 
-  private static NodeGrant grant(Role role, String site) {
+  private static NodeGrant grant(NodeRole role, String site) {
     return TestPayloads.grant(
         "node",
         new TreeSet<>(List.of(role)),

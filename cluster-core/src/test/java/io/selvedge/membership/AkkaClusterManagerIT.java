@@ -149,7 +149,7 @@ class AkkaClusterManagerIT {
   }
 
   private AkkaClusterManager edge(IpAddress address, List<IpAddress> site) throws Exception {
-    var manager = nodes.start(nodes.edge(address), new RemoteQueryService((_, line) -> line));
+    var manager = nodes.start(nodes.edge(address), new NodeQueryResponder((_, line) -> line));
     manager.update(site);
     return manager;
   }

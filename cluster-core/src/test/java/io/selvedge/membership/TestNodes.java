@@ -56,7 +56,7 @@ final class TestNodes implements AutoCloseable {
   /** The keys that all nodes reject. */
   private final Set<IkeKey> revoked = ConcurrentHashMap.newKeySet();
 
-  final TlsPeerCheck peers = new TlsPeerCheck((_, key) -> !revoked.contains(key));
+  final TlsPeerAuthorizer peers = new TlsPeerAuthorizer((_, key) -> !revoked.contains(key));
   private final Map<TlsStores, IkeKey> keysByStores = new HashMap<>();
   private final Path directory;
   private final List<AkkaClusterManager> managers = new ArrayList<>();

@@ -10,8 +10,8 @@ import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
  * ends then have the same tunnel under different names.
  */
 class IkeSaAndRouteSnapshotTest {
-  private static final Plan INITIATOR = plan(1);
-  private static final Plan RESPONDER = plan(2);
+  private static final NodeNetworkPlan INITIATOR = plan(1);
+  private static final NodeNetworkPlan RESPONDER = plan(2);
 
-  private static Plan plan(int node) {
+  private static NodeNetworkPlan plan(int node) {
     var edges =
         List.of(
             new NodeShape(1, "plant-a", Attachment.NATED),
@@ -66,14 +66,14 @@ class IkeSaAndRouteSnapshotTest {
     assertThat(matched(INITIATOR, elsewhere)).isEqualTo(elsewhere);
   }
 
-  private static IkeSa matched(Plan plan, IkeSa sa) {
+  private static IkeSa matched(NodeNetworkPlan plan, IkeSa sa) {
     return new IkeSaAndRouteSnapshot(List.of(), List.of(sa), new TreeSet<>())
         .matchedTo(plan)
-        .of(PeerPlan.IkeDaemon.DIRECT)
+        .of(PeerTunnelPlan.IkeDaemon.DIRECT)
         .getFirst();
   }
 
-  private static Connection connection(Plan plan, int peer) {
+  private static Connection connection(NodeNetworkPlan plan, int peer) {
     var planned = Objects.requireNonNull(plan.peers().get(Fabrics.subject(peer)));
     return Objects.requireNonNull(planned.connection());
   }

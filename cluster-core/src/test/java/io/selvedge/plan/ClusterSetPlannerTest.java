@@ -13,22 +13,22 @@ import static io.selvedge.plan.OverlayCluster.OTHER_EDGE;
 import static io.selvedge.plan.OverlayCluster.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes.State;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.FilterResource.AllowedOverlaySender;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.service.ServiceRulesNodeConfig;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PacketFilterResource.AllowedOverlaySender;
+import io.selvedge.plan.service.ServiceProxyNodeConfig;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +43,15 @@ import org.junit.jupiter.api.Test;
 class ClusterSetPlannerTest {
   private static final OverlayCluster MEMBER = IPV6_FABRIC;
 
-  private static <R> List<R> all(Plan plan, Class<R> type) {
+  private static <R> List<R> all(NodeNetworkPlan plan, Class<R> type) {
     return Stream.concat(plan.ip().values().stream(), plan.filter().values().stream())
-        .<Object>map(PlannedResource::resource)
+        .<Object>map(PlannedHostResource::resource)
         .filter(type::isInstance)
         .map(type::cast)
         .toList();
   }
 
-  private static List<Cidr> sources(Plan plan, IpAddress sender) {
+  private static List<Cidr> sources(NodeNetworkPlan plan, IpAddress sender) {
     return all(plan, AllowedOverlaySender.class).stream()
         .filter(each -> each.sender().equals(sender))
         .map(AllowedOverlaySender::source)
@@ -64,8 +64,8 @@ class ClusterSetPlannerTest {
     var plan = HOST.plan(CONNECTOR, view);
 
     assertThat(new ClusterSetPlanner(Fabrics.DEFAULTS).addTo(plan, view)).isSameAs(plan);
-    assertThat(all(plan, IpResource.OverlayDevice.class))
-        .doesNotContain(IpResource.OverlayDevice.BETWEEN_CLUSTERS);
+    assertThat(all(plan, KernelIpResource.OverlayDevice.class))
+        .doesNotContain(KernelIpResource.OverlayDevice.BETWEEN_CLUSTERS);
   }
 
   @Test
@@ -85,7 +85,7 @@ class ClusterSetPlannerTest {
     var members = List.of(member, OverlayCluster.EQUAL_FLANNEL);
     for (int node = CONNECTOR; node <= STANDBY; node++) {
       var plan = member.plan(node, member.joined());
-      var translation = all(plan, FilterResource.FixedRules.class).getFirst().translation();
+      var translation = all(plan, PacketFilterResource.FixedRules.class).getFirst().translation();
 
       assertThat(translation)
           .isEqualTo(
@@ -98,8 +98,8 @@ class ClusterSetPlannerTest {
           .map(Route::to)
           .containsAll(member.translation().aliases().keySet())
           .containsAll(member.translation().own().values());
-      assertThat(all(HOST.plan(node, HOST.joined(members)), FilterResource.FixedRules.class))
-          .isEqualTo(all(HOST.plan(node, HOST.joined()), FilterResource.FixedRules.class));
+      assertThat(all(HOST.plan(node, HOST.joined(members)), PacketFilterResource.FixedRules.class))
+          .isEqualTo(all(HOST.plan(node, HOST.joined()), PacketFilterResource.FixedRules.class));
     }
   }
 
@@ -137,13 +137,13 @@ class ClusterSetPlannerTest {
     var view = translatedByHost(lan.toString(), "10.101.0.0/16");
 
     assertThat(view.clusterSet().translation().translates()).isTrue();
-    assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.AllowedCidrPair.class))
+    assertThat(all(MEMBER.plan(CONNECTOR, view), PacketFilterResource.AllowedCidrPair.class))
         .noneMatch(pair -> pair.destination().overlaps(lan));
-    assertThat(all(MEMBER.plan(CONNECTOR, view), FilterResource.CommunityCidr.class))
+    assertThat(all(MEMBER.plan(CONNECTOR, view), PacketFilterResource.CommunityCidr.class))
         .noneMatch(member -> member.cidr().overlaps(lan));
   }
 
-  private static View translatedByHost(String local, String exposed) {
+  private static TrustedFabricView translatedByHost(String local, String exposed) {
     var own = new TreeMap<>(Map.of(Cidr.parse(local), Cidr.parse(exposed)));
     var admission =
         MEMBER
@@ -151,7 +151,7 @@ class ClusterSetPlannerTest {
             .withAddresses(
                 new TreeSet<>(own.values()),
                 new TreeSet<>(),
-                new AddressTranslation(own, new TreeMap<>()));
+                new ClusterCidrTranslation(own, new TreeMap<>()));
     return MEMBER.joined().with(HOST.keys().admit(admission, 2));
   }
 
@@ -173,7 +173,7 @@ class ClusterSetPlannerTest {
   void everyNodeStillFailsClosedAfterLeavingAndWhileJoiningAgain() {
     for (var cluster : List.of(MEMBER, FLANNEL)) {
       var remote = cluster.joined().clusterSet().remoteCidrs();
-      var subject = new Subject(cluster.keys().name(), "membership");
+      var subject = new RecordSubjectId(cluster.keys().name(), "membership");
       for (boolean active : List.of(false, true)) {
         var membership =
             new ClusterSetMembership(
@@ -191,7 +191,11 @@ class ClusterSetPlannerTest {
                     cluster
                         .keys()
                         .authority()
-                        .sign(subject, new Scope.Fabric(), new RecordVersion(1, 2), membership));
+                        .sign(
+                            subject,
+                            new ReplicationScope.Fabric(),
+                            new RecordVersion(1, 2),
+                            membership));
         for (int node : List.of(CONNECTOR, EDGE, OTHER_EDGE, AGENT, 99)) {
           var plan = cluster.plan(node, view);
 
@@ -199,13 +203,13 @@ class ClusterSetPlannerTest {
               .filteredOn(Route::failsClosed)
               .map(Route::to)
               .containsAll(remote);
-          assertThat(all(plan, FilterResource.ClusterCidr.class))
-              .map(FilterResource.ClusterCidr::cidr)
+          assertThat(all(plan, PacketFilterResource.ClusterCidr.class))
+              .map(PacketFilterResource.ClusterCidr::cidr)
               .containsAll(remote);
-          assertThat(all(plan, FilterResource.RemoteClusterCidr.class))
-              .map(FilterResource.RemoteClusterCidr::cidr)
+          assertThat(all(plan, PacketFilterResource.RemoteClusterCidr.class))
+              .map(PacketFilterResource.RemoteClusterCidr::cidr)
               .containsAll(remote);
-          assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
+          assertThat(KernelIpResource.OverlayDevice.isPlanned(plan)).isFalse();
         }
       }
     }
@@ -223,12 +227,12 @@ class ClusterSetPlannerTest {
       assertThat(allows(inside, MEMBER.pods(AGENT, v6), HOST.pods(EDGE, v6))).isFalse();
       assertThat(allows(outside, MEMBER.pods(OTHER_EDGE, v6), HOST.pods(EDGE, v6))).isFalse();
     }
-    assertThat(IpResource.OverlayDevice.isPlanned(inside)).isTrue();
-    assertThat(IpResource.OverlayDevice.isPlanned(outside)).isFalse();
-    assertThat(all(outside, FilterResource.ClusterCidr.class))
-        .map(FilterResource.ClusterCidr::cidr)
+    assertThat(KernelIpResource.OverlayDevice.isPlanned(inside)).isTrue();
+    assertThat(KernelIpResource.OverlayDevice.isPlanned(outside)).isFalse();
+    assertThat(all(outside, PacketFilterResource.ClusterCidr.class))
+        .map(PacketFilterResource.ClusterCidr::cidr)
         .contains(HOST.range(false), ClusterSetAdmission.CONTROL_RANGE);
-    assertThat(Objects.requireNonNull(ServiceRulesNodeConfig.of(inside)).reservedPorts())
+    assertThat(Objects.requireNonNull(ServiceProxyNodeConfig.of(inside)).reservedPorts())
         .contains(HostNetworkSettings.OVERLAY_PORT);
   }
 
@@ -287,7 +291,7 @@ class ClusterSetPlannerTest {
     assertThat(allows(plan, HOST.pods(EDGE, false), FLANNEL.range(false))).isFalse();
     assertThat(
             all(plan, AllowedCidrPair.class).size()
-                + all(plan, FilterResource.CommunityCidr.class).size())
+                + all(plan, PacketFilterResource.CommunityCidr.class).size())
         .isLessThan(10 * scattered.size());
   }
 
@@ -335,7 +339,7 @@ class ClusterSetPlannerTest {
             FLANNEL.pods(STANDBY, false).gateway(), FLANNEL.pods(STANDBY, true).gateway());
     assertThat(plan.cloud().connectorsByRemotePrefix())
         .doesNotContainKey(HOST.pods(OTHER_EDGE, false));
-    assertThat(IpResource.OverlayDevice.isPlanned(plan)).isFalse();
+    assertThat(KernelIpResource.OverlayDevice.isPlanned(plan)).isFalse();
   }
 
   @Test
@@ -360,9 +364,9 @@ class ClusterSetPlannerTest {
   void controlAddressIsOnTheDeviceThatCalicoIgnores() {
     var calico = new OverlayCluster(FLANNEL.keys(), Cni.CALICO, FLANNEL.fabric());
 
-    assertThat(all(calico.plan(CONNECTOR, calico.joined()), IpResource.Address.class))
+    assertThat(all(calico.plan(CONNECTOR, calico.joined()), KernelIpResource.Address.class))
         .contains(
-            new IpResource.Address(
+            new KernelIpResource.Address(
                 calico.controlAddress(CONNECTOR), HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
   }
 
@@ -378,8 +382,9 @@ class ClusterSetPlannerTest {
     assertThat(network.overlaps(view)).containsEntry(lan, HOST.range(false));
     assertThat(inside.filter())
         .as("packets for remote pods must not reach the LAN")
-        .containsKey(new FilterResource.OverlappingUnderlayPrefix(lan).key())
-        .doesNotContainKey(new FilterResource.UnallocatedLanOverlap(lan).key());
-    assertThat(outside.filter()).containsKey(new FilterResource.UnallocatedLanOverlap(lan).key());
+        .containsKey(new PacketFilterResource.OverlappingUnderlayPrefix(lan).key())
+        .doesNotContainKey(new PacketFilterResource.UnallocatedLanOverlap(lan).key());
+    assertThat(outside.filter())
+        .containsKey(new PacketFilterResource.UnallocatedLanOverlap(lan).key());
   }
 }

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Role;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
@@ -67,7 +67,8 @@ class ConnectorAssignmentTest {
     var view = Fabrics.view(records);
     var drained =
         Fabrics.view(
-            Fabrics.withRoles(2, List.of(Role.AGENT, Role.CONNECTOR, Role.DRAINING), records)
+            Fabrics.withRoles(
+                    2, List.of(NodeRole.AGENT, NodeRole.CONNECTOR, NodeRole.DRAINING), records)
                 .stream()
                 .map(ConnectorAssignmentTest::inRegion)
                 .toList());
@@ -92,21 +93,23 @@ class ConnectorAssignmentTest {
     var view = Fabrics.view(records);
     var plan = Fabrics.plan(0, view);
 
-    assertThat(nextHops(ForwardingRouteRewriter.of(plan, view, Set.of(subject(1), subject(2)))))
+    assertThat(
+            nextHops(ConnectorFailoverRouteRewriter.of(plan, view, Set.of(subject(1), subject(2)))))
         .containsOnly(Fabrics.plan(1, view).ownAddress());
-    assertThat(nextHops(ForwardingRouteRewriter.of(plan, view, Set.of(subject(2), subject(3)))))
+    assertThat(
+            nextHops(ConnectorFailoverRouteRewriter.of(plan, view, Set.of(subject(2), subject(3)))))
         .containsOnly(Fabrics.plan(2, view).ownAddress());
   }
 
-  private static List<IpAddress> nextHops(Plan plan) {
+  private static List<IpAddress> nextHops(NodeNetworkPlan plan) {
     return plan.ip().values().stream()
-        .map(PlannedResource::resource)
+        .map(PlannedHostResource::resource)
         .flatMap(each ->
-            each instanceof IpResource.Route route
+            each instanceof KernelIpResource.Route route
                     && route.table() == HostNetworkSettings.FORWARDING_TABLE
                 ? Stream.ofNullable(route.encapsulation())
                 : Stream.empty())
-        .map(IpResource.Encapsulation::destination)
+        .map(KernelIpResource.Encapsulation::destination)
         .toList();
   }
 
@@ -152,7 +155,7 @@ class ConnectorAssignmentTest {
           new ArrayList<>(
               step / 10 == 1
                   ? Fabrics.withRoles(
-                      1, List.of(Role.AGENT, Role.CONNECTOR, Role.DRAINING), records)
+                      1, List.of(NodeRole.AGENT, NodeRole.CONNECTOR, NodeRole.DRAINING), records)
                   : records);
       all.addAll(active.values());
       if (step >= 30) {

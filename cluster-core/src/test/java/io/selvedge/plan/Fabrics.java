@@ -7,18 +7,18 @@ import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,8 +51,8 @@ public final class Fabrics {
   /** The number, site and attachment of a node to create. */
   public record NodeShape(int number, String site, Attachment attachment) {}
 
-  public static Subject subject(int number) {
-    return new Subject("beijing", "uid-%03d".formatted(number));
+  public static RecordSubjectId subject(int number) {
+    return new RecordSubjectId("beijing", "uid-%03d".formatted(number));
   }
 
   public static RecordPublicKey key(int number) {
@@ -160,7 +160,7 @@ public final class Fabrics {
         original.mtu(),
         original.cloud(),
         new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true),
-        FabricDns.DEFAULT,
+        FabricDnsSettings.DEFAULT,
         false);
   }
 
@@ -169,7 +169,7 @@ public final class Fabrics {
    * accept TCP on port 443.
    */
   public static List<DecodedRecord> withConnector(int number, List<DecodedRecord> records) {
-    return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), records).stream()
+    return withRoles(number, List.of(NodeRole.AGENT, NodeRole.CONNECTOR), records).stream()
         .map(record ->
             new DecodedRecord(
                 record.header(),
@@ -186,7 +186,7 @@ public final class Fabrics {
                         original.mtu(),
                         original.cloud(),
                         new ConnectorPorts(0, 443, original.ports().workers()),
-                        FabricDns.DEFAULT,
+                        FabricDnsSettings.DEFAULT,
                         false);
                   }
                   default -> record.payload();
@@ -196,7 +196,7 @@ public final class Fabrics {
 
   /** Returns a copy of the records in which a node has the given roles. */
   public static List<DecodedRecord> withRoles(
-      int number, List<Role> roles, List<DecodedRecord> records) {
+      int number, List<NodeRole> roles, List<DecodedRecord> records) {
     return records.stream()
         .map(record ->
             record.payload() instanceof Payload.NodeGrant original
@@ -222,22 +222,23 @@ public final class Fabrics {
 
   /** Returns a record that a node publishes about itself. */
   public static DecodedRecord selfRecord(int number, Payload payload) {
-    return decoded(subject(number), key(number), new Scope.OfNode(subject(number)), payload, 9_998);
+    return decoded(
+        subject(number), key(number), new ReplicationScope.OfNode(subject(number)), payload, 9_998);
   }
 
-  public static View view(Collection<DecodedRecord> records) {
-    return View.of(records, AUTHORITY);
+  public static TrustedFabricView view(Collection<DecodedRecord> records) {
+    return TrustedFabricView.of(records, AUTHORITY);
   }
 
-  public static Plan plan(int node, View view) {
-    return Planner.plan(subject(node), view, DEFAULTS);
+  public static NodeNetworkPlan plan(int node, TrustedFabricView view) {
+    return NodeNetworkPlanner.plan(subject(node), view, DEFAULTS);
   }
 
   private void settings() {
     publish(
-        new Subject("beijing", "fabric"),
+        new RecordSubjectId("beijing", "fabric"),
         AUTHORITY,
-        new Scope.Fabric(),
+        new ReplicationScope.Fabric(),
         TestPayloads.settings(
             "beijing",
             new TreeSet<>(List.of(Cidr.parse("10.244.0.0/16"))),
@@ -255,16 +256,17 @@ public final class Fabrics {
         member.add(name);
       }
     });
-    var peers = new TreeSet<Subject>();
+    var peers = new TreeSet<RecordSubjectId>();
     backbone.getOrDefault(number, new TreeSet<>()).forEach(peer -> peers.add(subject(peer)));
     boolean annotated = shape.attachment() == Attachment.ANNOTATED;
     publish(
         subject(number),
         AUTHORITY,
-        new Scope.OfNode(subject(number)),
+        new ReplicationScope.OfNode(subject(number)),
         TestPayloads.grant(
             "node" + number,
-            new TreeSet<>(connector ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE)),
+            new TreeSet<>(
+                connector ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : List.of(NodeRole.EDGE)),
             shape.site(),
             "",
             "",
@@ -278,25 +280,25 @@ public final class Fabrics {
     publish(
         subject(number),
         key(number),
-        new Scope.OfNode(subject(number)),
+        new ReplicationScope.OfNode(subject(number)),
         new Payload.Endpoint(List.of(underlay(number)), 500, 1));
     if (!connector) {
       publish(
           subject(number),
           key(0),
-          new Scope.OfNode(subject(number)),
+          new ReplicationScope.OfNode(subject(number)),
           new Payload.ObservedNatEndpoint(
               underlay(number), 4500, shape.attachment() == Attachment.NATED));
     }
   }
 
   private void community(String name, SortedSet<Integer> members) {
-    var subjects = new TreeSet<Subject>();
+    var subjects = new TreeSet<RecordSubjectId>();
     members.forEach(number -> subjects.add(subject(number)));
     publish(
-        new Subject("beijing", "community:" + name),
+        new RecordSubjectId("beijing", "community:" + name),
         AUTHORITY,
-        new Scope.OfCommunity(name),
+        new ReplicationScope.OfCommunity(name),
         new Payload.Community(name, subjects));
   }
 
@@ -304,26 +306,31 @@ public final class Fabrics {
     return decoded(
         subject(number),
         AUTHORITY,
-        new Scope.Fabric(),
+        new ReplicationScope.Fabric(),
         new Payload.Revocation(key(number), "test"),
         9_999);
   }
 
-  private void publish(Subject subject, RecordPublicKey writer, Scope scope, Payload payload) {
+  private void publish(
+      RecordSubjectId subject, RecordPublicKey writer, ReplicationScope scope, Payload payload) {
     records.add(decoded(subject, writer, scope, payload, ++sequence));
   }
 
   public static DecodedRecord decoded(
-      Subject subject, RecordPublicKey writer, Scope scope, Payload payload, long sequence) {
+      RecordSubjectId subject,
+      RecordPublicKey writer,
+      ReplicationScope scope,
+      Payload payload,
+      long sequence) {
     return new DecodedRecord(
         new RecordHeader(payload.type(), subject, writer, scope, new RecordVersion(1, sequence)),
         payload);
   }
 
   /** Returns whether a plan's filter passes all packets from one prefix to another. */
-  public static boolean allows(Plan plan, Cidr from, Cidr to) {
-    var members = plan.resources(FilterResource.CommunityCidr.class);
-    return plan.resources(FilterResource.AllowedCidrPair.class).stream()
+  public static boolean allows(NodeNetworkPlan plan, Cidr from, Cidr to) {
+    var members = plan.resources(PacketFilterResource.CommunityCidr.class);
+    return plan.resources(PacketFilterResource.AllowedCidrPair.class).stream()
             .anyMatch(pair -> pair.source().contains(from) && pair.destination().contains(to))
         || members.stream()
             .filter(source -> source.cidr().contains(from))

@@ -5,18 +5,18 @@ package io.selvedge.plan;
 import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,13 +46,13 @@ public final class FlannelFabric {
     return Cidr.parse("10.0.0.0/8").block(24, number);
   }
 
-  public static View view(int edges) {
+  public static TrustedFabricView view(int edges) {
     return view(edges, Cni.FLANNEL);
   }
 
-  static View view(int edges, Cni cni) {
+  static TrustedFabricView view(int edges, Cni cni) {
     var cloud =
-        new CloudNetwork(
+        new CloudPodNetworkSettings(
             cni, Cidr.merged(List.of(pods(0), pods(1))), new TreeMap<>(), new TreeMap<>());
     var settings =
         new Payload.FabricSettings(
@@ -64,37 +64,42 @@ public final class FlannelFabric {
             1400,
             cloud,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var all =
         new ArrayList<>(
             List.of(
                 Fabrics.decoded(
-                    new Subject("beijing", "fabric"),
+                    new RecordSubjectId("beijing", "fabric"),
                     Fabrics.AUTHORITY,
-                    new Scope.Fabric(),
+                    new ReplicationScope.Fabric(),
                     settings,
                     1)));
     IntStream.range(0, edges + 2).forEach(number -> all.add(grant(number, pods(number), false, 1)));
     return Fabrics.view(all);
   }
 
-  /** Returns the argument for {@link View#update} after an edge has received a new grant. */
-  public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
+  /**
+   * Returns the argument for {@link TrustedFabricView#update} after an edge has received a new
+   * grant.
+   */
+  public static Map<ReplicationScope, List<DecodedRecord>> regranted(
+      int number, Cidr pods, boolean denied) {
     return Map.of(
-        new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));
+        new ReplicationScope.OfNode(Fabrics.subject(number)),
+        List.of(grant(number, pods, denied, 2)));
   }
 
   private static DecodedRecord grant(int number, Cidr pods, boolean denied, int version) {
     var roles =
         number == 0
-            ? Set.of(Role.CLOUD, Role.CONNECTOR)
-            : Set.of(number == 1 ? Role.AGENT : Role.EDGE);
+            ? Set.of(NodeRole.CLOUD, NodeRole.CONNECTOR)
+            : Set.of(number == 1 ? NodeRole.AGENT : NodeRole.EDGE);
     var node = Fabrics.subject(number);
     return Fabrics.decoded(
         node,
         Fabrics.AUTHORITY,
-        new Scope.OfNode(node),
+        new ReplicationScope.OfNode(node),
         new Payload.NodeGrant(
             "node" + number,
             new TreeSet<>(roles),
@@ -108,7 +113,7 @@ public final class FlannelFabric {
             new TreeSet<>(),
             Fabrics.key(256 + number),
             Fabrics.ikeKey(number),
-            new CloudToEdgeAccess(denied, new TreeSet<>()),
+            new CloudToEdgeAccessSettings(denied, new TreeSet<>()),
             0),
         version);
   }

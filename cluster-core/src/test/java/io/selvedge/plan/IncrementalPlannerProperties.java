@@ -6,20 +6,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.FilterResource.CommunityCidr;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +41,8 @@ class IncrementalPlannerProperties {
   private static final int CHANGES = 25;
   static final List<OverlayCluster> CLUSTERS =
       List.of(OverlayCluster.HOST, OverlayCluster.FLANNEL, OverlayCluster.EQUAL_FLANNEL);
-  static final List<View> JOINED = CLUSTERS.stream().map(OverlayCluster::joined).toList();
+  static final List<TrustedFabricView> JOINED =
+      CLUSTERS.stream().map(OverlayCluster::joined).toList();
 
   static List<DecodedRecord> fabric() {
     var shapes = new ArrayList<NodeShape>();
@@ -83,7 +84,7 @@ class IncrementalPlannerProperties {
   static List<DecodedRecord> withCloudAgents(Cni cni) {
     var records =
         new ArrayList<>(
-            Fabrics.withRoles(1, List.of(Role.AGENT), Fabrics.withConnector(2, fabric())));
+            Fabrics.withRoles(1, List.of(NodeRole.AGENT), Fabrics.withConnector(2, fabric())));
     var pods = Cidr.merged(List.of(Fabrics.pods(0), Fabrics.pods(1), Fabrics.pods(2)));
     var hosts = new TreeMap<>(Map.of(Fabrics.underlay(1), Fabrics.pods(1).gateway()));
     records.replaceAll(each ->
@@ -97,9 +98,9 @@ class IncrementalPlannerProperties {
                     settings.fabricCidr(),
                     settings.connectors(),
                     settings.mtu(),
-                    new CloudNetwork(cni, pods, hosts, new TreeMap<>()),
+                    new CloudPodNetworkSettings(cni, pods, hosts, new TreeMap<>()),
                     ConnectorPorts.DEFAULT,
-                    FabricDns.DEFAULT,
+                    FabricDnsSettings.DEFAULT,
                     false))
             : each);
     var edge = Fabrics.subject(4);
@@ -107,21 +108,27 @@ class IncrementalPlannerProperties {
         Fabrics.decoded(
             edge,
             Objects.requireNonNull(Fabrics.view(records).grant(edge)).payload().recordKey(),
-            new Scope.OfNode(edge),
+            new ReplicationScope.OfNode(edge),
             new ActiveConnectors(List.of(Fabrics.subject(2))),
             1));
     return records;
   }
 
-  static List<DecodedRecord> localRecords(View view) {
-    var records = new ArrayList<>(view.stored(new Scope.Fabric()));
-    view.grants().keySet().forEach(node -> records.addAll(view.stored(new Scope.OfNode(node))));
+  static List<DecodedRecord> localRecords(TrustedFabricView view) {
+    var records = new ArrayList<>(view.stored(new ReplicationScope.Fabric()));
+    view.grants()
+        .keySet()
+        .forEach(node -> records.addAll(view.stored(new ReplicationScope.OfNode(node))));
     return records;
   }
 
   /** Changes one or several of the view's records at a time, and compares the plans. */
   private static void assertEqualsPlanFromScratch(
-      Subject self, View initial, List<DecodedRecord> records, int nodes, long seed) {
+      RecordSubjectId self,
+      TrustedFabricView initial,
+      List<DecodedRecord> records,
+      int nodes,
+      long seed) {
     var changes = new RandomRecordChanges(records, nodes, seed);
     var planner = new IncrementalPlanner(self, Fabrics.DEFAULTS);
     var view = initial;
@@ -129,7 +136,7 @@ class IncrementalPlannerProperties {
     var before = planner.next(view);
     for (int i = 0; i < CHANGES; i++) {
       var plan = planner.next(view);
-      assertThat(plan).isEqualTo(Planner.plan(self, view, Fabrics.DEFAULTS));
+      assertThat(plan).isEqualTo(NodeNetworkPlanner.plan(self, view, Fabrics.DEFAULTS));
       for (var peer : before.peers().keySet()) {
         if (view.grant(peer) == null && plan.ownAddress() != null) {
           assertExcluded(peer, earlier, view, plan);
@@ -154,11 +161,15 @@ class IncrementalPlannerProperties {
    * Checks that a peer that lost its grant has no tunnel and no pair. A comparison of plans is not
    * sufficient, because a plan from scratch is computed by the same code.
    */
-  private static void assertExcluded(Subject peer, View earlier, View view, Plan plan) {
+  private static void assertExcluded(
+      RecordSubjectId peer,
+      TrustedFabricView earlier,
+      TrustedFabricView view,
+      NodeNetworkPlan plan) {
     var grant = Objects.requireNonNull(earlier.grant(peer)).payload();
     Statistics.collect(view.isRevoked(grant.recordKey()) ? "revoked" : "removed");
     assertThat(plan.peers()).doesNotContainKey(peer);
-    var planned = plan.peers().values().stream().map(PeerPlan::connection).toList();
+    var planned = plan.peers().values().stream().map(PeerTunnelPlan::connection).toList();
     for (var daemon : List.of(plan.relay(), plan.direct())) {
       for (var each : daemon.values()) {
         if (each.resource() instanceof IpsecResource.Connection connection
@@ -214,7 +225,7 @@ class IncrementalPlannerProperties {
     var community = Objects.requireNonNull(view.communities().get("line-0"));
 
     assertThat(Objects.requireNonNull(member).reason())
-        .isEqualTo(new PlanReason("community line-0", List.of(community.record())));
+        .isEqualTo(new PlanEntryExplanation("community line-0", List.of(community.record())));
   }
 
   @Property(tries = 50)
@@ -260,7 +271,7 @@ class IncrementalPlannerProperties {
     var edge = new IncrementalPlanner(Fabrics.subject(3), Fabrics.DEFAULTS);
     assertThat(connector.next(view).peers()).hasSize(NODES - 1);
     assertThat(edge.next(view).peers()).containsKeys(Fabrics.subject(0), Fabrics.subject(1));
-    var after = view.update(Map.of(new Scope.OfNode(Fabrics.subject(0)), List.of()));
+    var after = view.update(Map.of(new ReplicationScope.OfNode(Fabrics.subject(0)), List.of()));
     assertThat(connector.next(after).peers()).hasSize(NODES - 2);
     assertThat(connector.next(after)).isEqualTo(Fabrics.plan(1, after));
     assertThat(edge.next(after).peers()).containsKey(Fabrics.subject(1));
@@ -271,7 +282,7 @@ class IncrementalPlannerProperties {
   void connectorExemptsAuthorityNodesAndConnectorsFromRateLimit() {
     var connector = new IncrementalPlanner(Fabrics.subject(0), Fabrics.DEFAULTS);
     var standby = Fabrics.withConnector(2, fabric());
-    var two = new ArrayList<>(Fabrics.withRoles(1, List.of(Role.CLOUD), standby));
+    var two = new ArrayList<>(Fabrics.withRoles(1, List.of(NodeRole.CLOUD), standby));
 
     assertThat(exemptNodes(connector.next(Fabrics.view(standby)))).containsExactly(0, 2);
     assertThat(exemptNodes(connector.next(Fabrics.view(two)))).containsExactly(0, 1, 2);
@@ -281,9 +292,9 @@ class IncrementalPlannerProperties {
     assertThat(exemptNodes(connector.next(Fabrics.view(two)))).containsExactly(0, 2);
   }
 
-  private static List<Integer> exemptNodes(Plan plan) {
+  private static List<Integer> exemptNodes(NodeNetworkPlan plan) {
     var fixed =
-        (FilterResource.FixedRules)
+        (PacketFilterResource.FixedRules)
             plan.filter().tailMap("static rules").firstEntry().getValue().resource();
     return IntStream.range(0, NODES)
         .filter(node -> fixed.rateLimitExempt().contains(Fabrics.fabricAddress(node)))
@@ -313,7 +324,7 @@ class IncrementalPlannerProperties {
               record.header(),
               TestPayloads.grant(
                   current.name(),
-                  new TreeSet<>(List.of(Role.CLOUD, Role.CONNECTOR)),
+                  new TreeSet<>(List.of(NodeRole.CLOUD, NodeRole.CONNECTOR)),
                   current.site(),
                   current.zone(),
                   current.region(),

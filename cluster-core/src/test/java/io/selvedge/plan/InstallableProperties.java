@@ -10,9 +10,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.IpResource.Rule;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.KernelIpResource.Rule;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ class InstallableProperties {
   void plansNoIpv6OnHostWithoutIpv6(@ForAll("pods") List<Set<Integer>> pods) {
     var view = Fabrics.view(fabric(pods, FABRICS.getFirst()));
     for (int node = 0; node < NODES; node++) {
-      var plan = Planner.plan(Fabrics.subject(node), view, WITHOUT_IPV6);
+      var plan = NodeNetworkPlanner.plan(Fabrics.subject(node), view, WITHOUT_IPV6);
       assertThat(plan.ip().keySet()).noneMatch(key -> key.contains("fd00:"));
       assertThat(plan.ip()).doesNotContainKey(pathRuleKey(true));
       assertThat(plan.cni().keySet()).noneMatch(key -> key.contains("fd00:"));
@@ -109,7 +109,7 @@ class InstallableProperties {
   @Property(tries = 20)
   void hostWithoutIpv6FailsClosedInIpv6Fabric(@ForAll("pods") List<Set<Integer>> pods) {
     var view = Fabrics.view(fabric(pods, FABRICS.getLast()));
-    var plan = Planner.plan(Fabrics.subject(1), view, WITHOUT_IPV6);
+    var plan = NodeNetworkPlanner.plan(Fabrics.subject(1), view, WITHOUT_IPV6);
     assertThat(plan.ownAddress()).isNull();
     assertThat(plan.peers()).isEmpty();
     assertThat(plan.ip().keySet())
@@ -142,10 +142,10 @@ class InstallableProperties {
         .key();
   }
 
-  private static Set<IpAddress> addresses(Plan plan) {
+  private static Set<IpAddress> addresses(NodeNetworkPlan plan) {
     var addresses = new TreeSet<IpAddress>();
     for (var planned : plan.ip().values()) {
-      if (planned.resource() instanceof IpResource.Address(var address, _)) {
+      if (planned.resource() instanceof KernelIpResource.Address(var address, _)) {
         addresses.add(address);
       }
     }

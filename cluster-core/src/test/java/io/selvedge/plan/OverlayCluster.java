@@ -2,27 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedEdge;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
@@ -40,7 +40,7 @@ import java.util.stream.Stream;
  * contains the cloud and {@code edge1} of each cluster, but not {@code edge2}.
  */
 public record OverlayCluster(
-    TestCluster keys, Cni cni, Cidr fabric, AddressTranslation translation) {
+    TestCluster keys, Cni cni, Cidr fabric, ClusterCidrTranslation translation) {
   public static final OverlayCluster HOST =
       new OverlayCluster(TestCluster.BEIJING, Cni.SELVEDGE, Cidr.parse("100.71.0.0/16"));
   public static final OverlayCluster IPV6_FABRIC =
@@ -69,12 +69,12 @@ public record OverlayCluster(
   private static final RecordVersion VERSION = new RecordVersion(1, 1);
 
   public OverlayCluster(TestCluster keys, Cni cni, Cidr fabric) {
-    this(keys, cni, fabric, AddressTranslation.NONE);
+    this(keys, cni, fabric, ClusterCidrTranslation.NONE);
   }
 
   private OverlayCluster translating(Map<String, String> own, Map<String, String> aliases) {
     return new OverlayCluster(
-        keys, cni, fabric, new AddressTranslation(parse(own), parse(aliases)));
+        keys, cni, fabric, new ClusterCidrTranslation(parse(own), parse(aliases)));
   }
 
   private static TreeMap<Cidr, Cidr> parse(Map<String, String> pairs) {
@@ -127,8 +127,8 @@ public record OverlayCluster(
   }
 
   /** Returns the view of this cluster's nodes before the cluster has joined. */
-  public View standalone() {
-    var connectors = new TreeMap<Subject, List<IpAddress>>();
+  public TrustedFabricView standalone() {
+    var connectors = new TreeMap<RecordSubjectId, List<IpAddress>>();
     List.of(CONNECTOR, STANDBY)
         .forEach(node ->
             connectors.put(keys.subject(node), List.of(IpAddress.parse("192.0.2." + (1 + node)))));
@@ -140,23 +140,27 @@ public record OverlayCluster(
             fabric,
             connectors,
             1400,
-            new CloudNetwork(
+            new CloudPodNetworkSettings(
                 cni, podsOf(CONNECTOR, AGENT, STANDBY), new TreeMap<>(), new TreeMap<>()),
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var records = new ArrayList<SignedRecord>();
     records.add(keys.bundle(1, keys.authority()));
     records.add(
         keys.authority()
-            .sign(new Subject(keys.name(), "fabric"), new Scope.Fabric(), VERSION, settings));
+            .sign(
+                new RecordSubjectId(keys.name(), "fabric"),
+                new ReplicationScope.Fabric(),
+                VERSION,
+                settings));
     IntStream.range(0, NAMES.size()).forEach(node -> records.add(grant(node)));
-    return View.of(
+    return TrustedFabricView.of(
         records.stream().map(each -> each.decode().orElseThrow()).toList(), keys.root().key());
   }
 
   /** Returns the view of this cluster's nodes after all three clusters have joined. */
-  public View joined() {
+  public TrustedFabricView joined() {
     return joined(
         translation.translates()
             ? List.of(EQUAL_IPV6_FABRIC, EQUAL_FLANNEL)
@@ -164,7 +168,7 @@ public record OverlayCluster(
   }
 
   /** Returns the view of this cluster's nodes after the given members have joined the host. */
-  public View joined(List<OverlayCluster> members) {
+  public TrustedFabricView joined(List<OverlayCluster> members) {
     var membership =
         new ClusterSetMembership(
             HOST.keys.name(),
@@ -179,8 +183,8 @@ public record OverlayCluster(
             .with(
                 keys.authority()
                     .sign(
-                        new Subject(keys.name(), "membership"),
-                        new Scope.Fabric(),
+                        new RecordSubjectId(keys.name(), "membership"),
+                        new ReplicationScope.Fabric(),
                         VERSION,
                         membership));
     for (var each : Stream.concat(Stream.of(HOST), members.stream()).toList()) {
@@ -195,13 +199,17 @@ public record OverlayCluster(
         new TreeMap<>(Map.of(to.keys.name(), new RemoteClusterRoutes.Route(state, "cloud1", 0)));
     var subject = keys.subject(connector);
     return signer(connector)
-        .sign(subject, new Scope.OfNode(subject), VERSION, new RemoteClusterRoutes(routes));
+        .sign(
+            subject,
+            new ReplicationScope.OfNode(subject),
+            VERSION,
+            new RemoteClusterRoutes(routes));
   }
 
   /** Returns a record of one of this cluster's nodes about itself. */
   public SignedRecord report(int node, Payload payload) {
     var subject = keys.subject(node);
-    return signer(node).sign(subject, new Scope.OfNode(subject), VERSION, payload);
+    return signer(node).sign(subject, new ReplicationScope.OfNode(subject), VERSION, payload);
   }
 
   /** Returns the record in which a connector describes an edge to other clusters. */
@@ -209,7 +217,7 @@ public record OverlayCluster(
     return signer(connector)
         .sign(
             ExportedEdge.subject(keys.name(), edge.name()),
-            new Scope.OfExports(keys.name()),
+            new ReplicationScope.OfExports(keys.name()),
             VERSION,
             edge);
   }
@@ -218,8 +226,8 @@ public record OverlayCluster(
     return Fabrics.ikeKey(keyNumber(node));
   }
 
-  public Plan plan(int node, View view) {
-    return Planner.plan(keys.subject(node), view, Fabrics.DEFAULTS);
+  public NodeNetworkPlan plan(int node, TrustedFabricView view) {
+    return NodeNetworkPlanner.plan(keys.subject(node), view, Fabrics.DEFAULTS);
   }
 
   private SignedRecord profile() {
@@ -250,9 +258,9 @@ public record OverlayCluster(
   private SignedRecord grant(int node) {
     var roles =
         switch (node) {
-          case CONNECTOR, STANDBY -> List.of(Role.CLOUD, Role.CONNECTOR);
-          case AGENT -> List.of(Role.AGENT);
-          default -> List.of(Role.EDGE);
+          case CONNECTOR, STANDBY -> List.of(NodeRole.CLOUD, NodeRole.CONNECTOR);
+          case AGENT -> List.of(NodeRole.AGENT);
+          default -> List.of(NodeRole.EDGE);
         };
     var grant =
         TestPayloads.grant(
@@ -269,7 +277,7 @@ public record OverlayCluster(
             signer(node).key(),
             Fabrics.ikeKey(keyNumber(node)));
     return keys.authority()
-        .sign(keys.subject(node), new Scope.OfNode(keys.subject(node)), VERSION, grant);
+        .sign(keys.subject(node), new ReplicationScope.OfNode(keys.subject(node)), VERSION, grant);
   }
 
   private RecordSigner signer(int node) {

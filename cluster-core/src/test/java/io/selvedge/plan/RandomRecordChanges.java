@@ -3,9 +3,10 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Endpoint;
@@ -13,10 +14,9 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ public final class RandomRecordChanges {
   }
 
   /** Applies one random change and returns all records of the affected scopes. */
-  public Map<Scope, List<DecodedRecord>> change() {
+  public Map<ReplicationScope, List<DecodedRecord>> change() {
     int index = random.nextInt(records.size());
     var touched = records.get(index);
     switch (random.nextInt(9)) {
@@ -77,29 +77,30 @@ public final class RandomRecordChanges {
   }
 
   /** Revokes a random node, if any has a grant, and returns all records of the fabric scope. */
-  Map<Scope, List<DecodedRecord>> revoke() {
+  Map<ReplicationScope, List<DecodedRecord>> revoke() {
     var grants = records.stream().filter(each -> each.payload() instanceof NodeGrant).toList();
     if (!grants.isEmpty()) {
       var chosen = grants.get(random.nextInt(grants.size()));
       records.add(revocation(chosen.header(), (NodeGrant) chosen.payload()));
     }
-    var scope = new Scope.Fabric();
+    var scope = new ReplicationScope.Fabric();
     return Map.of(scope, byScope().getOrDefault(scope, List.of()));
   }
 
-  private Map<Scope, List<DecodedRecord>> byScope() {
-    var scopes = new TreeMap<Scope, List<DecodedRecord>>();
+  private Map<ReplicationScope, List<DecodedRecord>> byScope() {
+    var scopes = new TreeMap<ReplicationScope, List<DecodedRecord>>();
     records.forEach(
         each -> scopes.computeIfAbsent(each.header().scope(), _ -> new ArrayList<>()).add(each));
     return scopes;
   }
 
   private DecodedRecord revocation(RecordHeader granted, NodeGrant grant) {
-    var subject = new Subject(granted.subject().cluster(), "key:" + grant.recordKey());
+    var subject = new RecordSubjectId(granted.subject().cluster(), "key:" + grant.recordKey());
     var payload = new Payload.Revocation(grant.recordKey(), "the node was removed");
     var version = new RecordVersion(1, ++sequence);
     return new DecodedRecord(
-        new RecordHeader(payload.type(), subject, granted.writer(), new Scope.Fabric(), version),
+        new RecordHeader(
+            payload.type(), subject, granted.writer(), new ReplicationScope.Fabric(), version),
         payload);
   }
 
@@ -127,7 +128,7 @@ public final class RandomRecordChanges {
               1_300 + random.nextInt(100),
               current.cloud(),
               ConnectorPorts.DEFAULT,
-              FabricDns.DEFAULT,
+              FabricDnsSettings.DEFAULT,
               false);
       case NodeGrant current -> random.nextInt(6) == 0 ? current : changed(current);
       case ActiveConnectors _ -> new ActiveConnectors(List.of(Fabrics.subject(anyNode())));
@@ -147,11 +148,11 @@ public final class RandomRecordChanges {
     int field = random.nextInt(10);
     var roles =
         List.of(
-            List.of(Role.EDGE),
-            List.of(Role.EDGE, Role.RELAY),
-            List.of(Role.AGENT),
-            List.of(Role.CLOUD),
-            List.of(Role.CONNECTOR));
+            List.of(NodeRole.EDGE),
+            List.of(NodeRole.EDGE, NodeRole.RELAY),
+            List.of(NodeRole.AGENT),
+            List.of(NodeRole.CLOUD),
+            List.of(NodeRole.CONNECTOR));
     // Two edges may have the same node address.
     var addresses = new TreeSet<>(List.of(Fabrics.underlay(random.nextInt(2))));
     return new NodeGrant(
@@ -169,7 +170,9 @@ public final class RandomRecordChanges {
         field == 5 ? toggled(current.backbone(), Fabrics.subject(anyNode())) : current.backbone(),
         field == 8 ? Fabrics.key(otherNumber()) : current.recordKey(),
         field == 9 ? Fabrics.ikeKey(otherNumber()) : current.ikeKey(),
-        field == 6 ? new CloudToEdgeAccess(random.nextInt(3) == 0, addresses) : current.access(),
+        field == 6
+            ? new CloudToEdgeAccessSettings(random.nextInt(3) == 0, addresses)
+            : current.access(),
         current.publicPort());
   }
 

@@ -4,7 +4,7 @@ package io.selvedge.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Payload;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.List;
@@ -42,7 +42,7 @@ class TunnelPlannerTest {
                 settings.mtu(),
                 settings.cloud(),
                 settings.ports(),
-                FabricDns.DEFAULT,
+                FabricDnsSettings.DEFAULT,
                 false))
         : record;
   }

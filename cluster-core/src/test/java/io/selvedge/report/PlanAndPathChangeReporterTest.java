@@ -14,7 +14,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class PlanAndPathChangeReporterTest {
   private static final List<NodeShape> EDGES =
       List.of(new NodeShape(1, "a", Attachment.NATED), new NodeShape(2, "b", Attachment.PUBLIC));
 
-  private final Plan plan = plan(Map.of("line", List.of(1, 2)));
+  private final NodeNetworkPlan plan = plan(Map.of("line", List.of(1, 2)));
   private final PlanAndPathChangeReporter reporter = new PlanAndPathChangeReporter();
   private boolean peerDown;
 
@@ -218,7 +218,7 @@ class PlanAndPathChangeReporterTest {
                 && inventory.lacks(Fabrics.subject(node)));
   }
 
-  private static Plan plan(Map<String, List<Integer>> communities) {
+  private static NodeNetworkPlan plan(Map<String, List<Integer>> communities) {
     return Fabrics.plan(1, Fabrics.view(Fabrics.of(EDGES, communities)));
   }
 

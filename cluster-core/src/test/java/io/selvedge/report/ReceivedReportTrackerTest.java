@@ -4,11 +4,11 @@ package io.selvedge.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.LostReportsPlaceholder;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.report.ReceivedReportTracker.MissingRange;
 import io.selvedge.report.ReceivedReportTracker.NumberedReport;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -121,14 +121,14 @@ class ReceivedReportTrackerTest {
   }
 
   private static Batch batch(long epoch, long base, long first, long last) {
-    var reports = new ArrayList<TimestampedReport>();
+    var reports = new ArrayList<TimestampedAuditReport>();
     for (long number = first; number <= last; number++) {
-      reports.add(reported(new Report.Started(ReportCause.of("number " + number))));
+      reports.add(reported(new Report.Started(AuditEventCause.of("number " + number))));
     }
     return new Batch(epoch, base, first, reports);
   }
 
-  private static TimestampedReport reported(Report report) {
-    return new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, report);
+  private static TimestampedAuditReport reported(Report report) {
+    return new TimestampedAuditReport(Instant.EPOCH, HybridTimestamp.ZERO, report);
   }
 }

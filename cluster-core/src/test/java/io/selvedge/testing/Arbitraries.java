@@ -10,9 +10,9 @@ import static net.jqwik.api.Arbitraries.oneOf;
 import static net.jqwik.api.Arbitraries.strings;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedEdge;
@@ -24,21 +24,21 @@ import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -112,9 +112,9 @@ public final class Arbitraries {
     return oneOf(names(), net.jqwik.api.Arbitraries.of("", "größe", "节点-1", "\ud83e\uddf5", " "));
   }
 
-  public static Arbitrary<Subject> subjects() {
+  public static Arbitrary<RecordSubjectId> subjects() {
     return Combinators.combine(net.jqwik.api.Arbitraries.of("beijing", "shanghai"), names())
-        .as(Subject::new);
+        .as(RecordSubjectId::new);
   }
 
   public static Arbitrary<RecordPublicKey> recordKeys() {
@@ -130,15 +130,16 @@ public final class Arbitraries {
         .as(RecordVersion::new);
   }
 
-  public static Arbitrary<Scope> scopes() {
+  public static Arbitrary<ReplicationScope> scopes() {
     return oneOf(
-        net.jqwik.api.Arbitraries.of(new Scope.Fabric(), new Scope.ClusterSet()),
-        names().map(Scope.OfMemberCluster::new),
-        names().map(Scope.OfExports::new),
-        names().map(Scope.Site::new),
-        names().map(Scope.OfCommunity::new),
-        names().map(Scope.OfService::new),
-        subjects().map(Scope.OfNode::new));
+        net.jqwik.api.Arbitraries.of(
+            new ReplicationScope.Fabric(), new ReplicationScope.ClusterSet()),
+        names().map(ReplicationScope.OfMemberCluster::new),
+        names().map(ReplicationScope.OfExports::new),
+        names().map(ReplicationScope.Site::new),
+        names().map(ReplicationScope.OfCommunity::new),
+        names().map(ReplicationScope.OfService::new),
+        subjects().map(ReplicationScope.OfNode::new));
   }
 
   /**
@@ -187,7 +188,7 @@ public final class Arbitraries {
     var links = Combinators.combine(sets(names()), sets(subjects())).as(Map::entry);
     return Combinators.combine(
             names(),
-            sets(net.jqwik.api.Arbitraries.of(Role.class)),
+            sets(net.jqwik.api.Arbitraries.of(NodeRole.class)),
             locations,
             addresses(),
             sets(cidrs()),
@@ -367,7 +368,7 @@ public final class Arbitraries {
                         retained,
                         false,
                         0,
-                        AddressTranslation.NONE)));
+                        ClusterCidrTranslation.NONE)));
   }
 
   private static Arbitrary<MemberClusterProfile> profiles() {

@@ -9,12 +9,12 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
@@ -64,8 +64,8 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     return TestKeys.signer(102 + 5 * number + node);
   }
 
-  public Subject subject(int node) {
-    return new Subject(name, "uid-" + node);
+  public RecordSubjectId subject(int node) {
+    return new RecordSubjectId(name, "uid-" + node);
   }
 
   public Cidr podCidr() {
@@ -137,7 +137,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     return authority()
         .sign(
             ClusterSetAdmission.subject(name, admission.name()),
-            new Scope.ClusterSet(),
+            new ReplicationScope.ClusterSet(),
             version(version),
             admission);
   }
@@ -146,7 +146,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
   public SignedRecord sign(RecordSigner writer, MemberClusterProfile profile, long version) {
     return writer.sign(
         MemberClusterProfile.subject(name),
-        new Scope.OfMemberCluster(name),
+        new ReplicationScope.OfMemberCluster(name),
         version(version),
         profile);
   }
@@ -155,8 +155,8 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
     var listed = Stream.of(authorities).map(each -> each.key());
     return root()
         .sign(
-            new Subject(name, "trust"),
-            new Scope.Fabric(),
+            new RecordSubjectId(name, "trust"),
+            new ReplicationScope.Fabric(),
             version(version),
             new Payload.TrustBundle(listed.toList()));
   }
@@ -164,8 +164,8 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
   public SignedRecord revoke(RecordPublicKey key) {
     return root()
         .sign(
-            new Subject(name, "key:" + key.hex()),
-            new Scope.Fabric(),
+            new RecordSubjectId(name, "key:" + key.hex()),
+            new ReplicationScope.Fabric(),
             version(1),
             new Payload.Revocation(key, "test"));
   }
@@ -182,11 +182,16 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
             1400);
     return List.of(
         bundle(1, authority()),
-        authority().sign(new Subject(name, "fabric"), new Scope.Fabric(), version(1), settings),
         authority()
             .sign(
-                new Subject(name, "membership"),
-                new Scope.Fabric(),
+                new RecordSubjectId(name, "fabric"),
+                new ReplicationScope.Fabric(),
+                version(1),
+                settings),
+        authority()
+            .sign(
+                new RecordSubjectId(name, "membership"),
+                new ReplicationScope.Fabric(),
                 version(1),
                 new ClusterSetMembership(
                     host.name,
@@ -196,8 +201,8 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
                     new TreeSet<>(),
                     new TreeSet<>(),
                     0)),
-        grant(0, "cloud1", setOf(Role.CLOUD, Role.CONNECTOR), setOf()),
-        grant(1, "edge1", setOf(Role.EDGE), setOf(edgeCommunities)));
+        grant(0, "cloud1", setOf(NodeRole.CLOUD, NodeRole.CONNECTOR), setOf()),
+        grant(1, "edge1", setOf(NodeRole.EDGE), setOf(edgeCommunities)));
   }
 
   /** Returns the admissions and profiles of a set in which all clusters share one Community. */
@@ -212,7 +217,7 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
   }
 
   private SignedRecord grant(
-      int node, String nodeName, SortedSet<Role> roles, SortedSet<String> communities) {
+      int node, String nodeName, SortedSet<NodeRole> roles, SortedSet<String> communities) {
     var grant =
         TestPayloads.grant(
             nodeName,
@@ -227,7 +232,8 @@ public record TestCluster(String name, int number, List<IpFamily> families) {
             new TreeSet<>(),
             signer(node).key(),
             ikeKey(node));
-    return authority().sign(subject(node), new Scope.OfNode(subject(node)), version(1), grant);
+    return authority()
+        .sign(subject(node), new ReplicationScope.OfNode(subject(node)), version(1), grant);
   }
 
   private IkeKey ikeKey(int node) {

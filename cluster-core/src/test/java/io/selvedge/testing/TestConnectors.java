@@ -9,16 +9,16 @@ import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -40,9 +40,9 @@ public final class TestConnectors {
   private static final RecordVersion VERSION = new RecordVersion(1, 1);
 
   private final List<Integer> connectors;
-  private final Map<Subject, IkeKey> keys = new HashMap<>();
+  private final Map<RecordSubjectId, IkeKey> keys = new HashMap<>();
   private final Map<TestCluster, List<IpAddress>> addresses = new HashMap<>();
-  private final Map<Subject, RemoteClusterRoutes> reports = new HashMap<>();
+  private final Map<RecordSubjectId, RemoteClusterRoutes> reports = new HashMap<>();
   private int publicPort;
 
   public TestConnectors(boolean twoConnectors) {
@@ -75,13 +75,13 @@ public final class TestConnectors {
     reports.put(cluster.subject(node), routes);
   }
 
-  public Plan plan(TestCluster cluster, int node) {
-    return Planner.plan(cluster.subject(node), view(cluster), Fabrics.DEFAULTS);
+  public NodeNetworkPlan plan(TestCluster cluster, int node) {
+    return NodeNetworkPlanner.plan(cluster.subject(node), view(cluster), Fabrics.DEFAULTS);
   }
 
-  public View view(TestCluster own) {
+  public TrustedFabricView view(TestCluster own) {
     var records = new ArrayList<>(List.of(own.bundle(1, own.authority())));
-    var listed = new TreeMap<Subject, List<IpAddress>>();
+    var listed = new TreeMap<RecordSubjectId, List<IpAddress>>();
     connectors.forEach(node -> listed.put(own.subject(node), List.of(own.publicAddress())));
     var settings =
         TestPayloads.settings(
@@ -93,12 +93,16 @@ public final class TestConnectors {
             1400);
     records.add(
         own.authority()
-            .sign(new Subject(own.name(), "fabric"), new Scope.Fabric(), VERSION, settings));
+            .sign(
+                new RecordSubjectId(own.name(), "fabric"),
+                new ReplicationScope.Fabric(),
+                VERSION,
+                settings));
     records.add(
         own.authority()
             .sign(
-                new Subject(own.name(), "membership"),
-                new Scope.Fabric(),
+                new RecordSubjectId(own.name(), "membership"),
+                new ReplicationScope.Fabric(),
                 VERSION,
                 new ClusterSetMembership(
                     BEIJING.name(),
@@ -115,7 +119,11 @@ public final class TestConnectors {
       if (report != null) {
         records.add(
             own.signer(node)
-                .sign(own.subject(node), new Scope.OfNode(own.subject(node)), VERSION, report));
+                .sign(
+                    own.subject(node),
+                    new ReplicationScope.OfNode(own.subject(node)),
+                    VERSION,
+                    report));
       }
     }
     for (var cluster : CLUSTERS) {
@@ -124,7 +132,7 @@ public final class TestConnectors {
               cluster.equals(BEIJING) ? cluster.admission() : cluster.admission("members"), 1));
       records.add(cluster.sign(cluster.authority(), profile(cluster), 1));
     }
-    return View.of(
+    return TrustedFabricView.of(
         records.stream().map(each -> each.decode().orElseThrow()).toList(), own.root().key());
   }
 
@@ -147,7 +155,9 @@ public final class TestConnectors {
   }
 
   private SignedRecord grant(TestCluster cluster, int node) {
-    var roles = new TreeSet<>(node == 1 ? List.of(Role.EDGE) : List.of(Role.CLOUD, Role.CONNECTOR));
+    var roles =
+        new TreeSet<>(
+            node == 1 ? List.of(NodeRole.EDGE) : List.of(NodeRole.CLOUD, NodeRole.CONNECTOR));
     var grant =
         TestPayloads.grant(
             name(node),
@@ -164,7 +174,11 @@ public final class TestConnectors {
             key(cluster, node));
     return cluster
         .authority()
-        .sign(cluster.subject(node), new Scope.OfNode(cluster.subject(node)), VERSION, grant);
+        .sign(
+            cluster.subject(node),
+            new ReplicationScope.OfNode(cluster.subject(node)),
+            VERSION,
+            grant);
   }
 
   private IkeKey key(TestCluster cluster, int node) {

@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.testing;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -31,7 +31,7 @@ public final class TestPayloads {
       SortedSet<Cidr> clusterCidrs,
       SortedSet<Cidr> serviceCidrs,
       Cidr fabricCidr,
-      SortedMap<Subject, List<IpAddress>> connectors,
+      SortedMap<RecordSubjectId, List<IpAddress>> connectors,
       int mtu) {
     return new FabricSettings(
         cluster,
@@ -40,15 +40,15 @@ public final class TestPayloads {
         fabricCidr,
         connectors,
         mtu,
-        CloudNetwork.NONE,
+        CloudPodNetworkSettings.NONE,
         ConnectorPorts.DEFAULT,
-        FabricDns.DEFAULT,
+        FabricDnsSettings.DEFAULT,
         false);
   }
 
   public static NodeGrant grant(
       String name,
-      SortedSet<Role> roles,
+      SortedSet<NodeRole> roles,
       String site,
       String zone,
       String region,
@@ -56,7 +56,7 @@ public final class TestPayloads {
       SortedSet<Cidr> podCidrs,
       List<IpAddress> publicAddresses,
       SortedSet<String> communities,
-      SortedSet<Subject> backbone,
+      SortedSet<RecordSubjectId> backbone,
       RecordPublicKey recordKey,
       IkeKey ikeKey) {
     return new NodeGrant(
@@ -72,7 +72,7 @@ public final class TestPayloads {
         backbone,
         recordKey,
         ikeKey,
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 
@@ -98,6 +98,6 @@ public final class TestPayloads {
         new TreeSet<>(),
         false,
         0,
-        AddressTranslation.NONE);
+        ClusterCidrTranslation.NONE);
   }
 }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.testing;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.replication.record.SignedRecord;
@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Builds the records with which a {@link TestCluster} translates addresses. */
-public record TranslatedCluster(TestCluster cluster, AddressTranslation translation) {
+public record TranslatedCluster(TestCluster cluster, ClusterCidrTranslation translation) {
 
   /** Exposes a cluster's pod CIDR as another prefix, and adds the exposed prefix of each alias. */
   public static TranslatedCluster of(
@@ -20,7 +20,7 @@ public record TranslatedCluster(TestCluster cluster, AddressTranslation translat
     var byAlias = new TreeMap<Cidr, Cidr>();
     aliases.forEach((alias, prefix) -> byAlias.put(Cidr.parse(alias), prefix));
     var own = new TreeMap<>(Map.of(cluster.podCidr(), Cidr.parse(exposed)));
-    return new TranslatedCluster(cluster, new AddressTranslation(own, byAlias));
+    return new TranslatedCluster(cluster, new ClusterCidrTranslation(own, byAlias));
   }
 
   /** Returns the admission and the profile, with the cluster in the Community {@code all}. */

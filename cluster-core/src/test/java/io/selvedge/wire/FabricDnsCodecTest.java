@@ -5,9 +5,9 @@ package io.selvedge.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Payload;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +27,9 @@ class FabricDnsCodecTest {
             Cidr.parse("100.71.0.0/16"),
             new TreeMap<>(),
             1400,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            new FabricDns(new TreeMap<>(forwards), true),
+            new FabricDnsSettings(new TreeMap<>(forwards), true),
             true);
 
     assertThat(PayloadCodec.decode(settings.type(), PayloadCodec.encode(settings).toArray()))

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -57,7 +57,7 @@ class GoldenBytesTest {
   @ParameterizedTest
   @MethodSource("payloads")
   void recordsMatchGoldenBytes(Payload payload) throws IOException, MalformedRecordException {
-    var scope = new Scope.OfNode(WireExamples.EDGE1);
+    var scope = new ReplicationScope.OfNode(WireExamples.EDGE1);
     var version = new RecordVersion(1, 42);
 
     var record = SIGNER.sign(WireExamples.EDGE1, scope, version, payload);
@@ -72,8 +72,8 @@ class GoldenBytesTest {
 
   @Test
   void backboneAndPublicationFieldsMatchGoldenBytes() throws IOException, MalformedRecordException {
-    var payload = WireExamples.grant(List.of(Subject.parse("beijing/far")));
-    var scope = new Scope.OfNode(WireExamples.EDGE1);
+    var payload = WireExamples.grant(List.of(RecordSubjectId.parse("beijing/far")));
+    var scope = new ReplicationScope.OfNode(WireExamples.EDGE1);
     var header =
         new RecordHeader(
             payload.type(), WireExamples.EDGE1, SIGNER.key(), scope, new RecordVersion(1, 42), 7);

@@ -5,11 +5,11 @@ package io.selvedge.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.proto.HealthProto;
 import io.selvedge.wire.proto.HlcProto;
 import io.selvedge.wire.proto.TimestampedReportProto;
@@ -71,11 +71,11 @@ class ReportCodecTest {
 
   @Test
   void truncatesLongCause() {
-    var cause = ReportCause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
-    assertThat(cause.rule()).hasSize(ReportCause.TEXT_MAX).endsWith("…");
+    var cause = AuditEventCause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
+    assertThat(cause.rule()).hasSize(AuditEventCause.TEXT_MAX).endsWith("…");
     assertThat(cause.records()).containsExactly("a", "b", "c", "d");
     var reported =
-        new TimestampedReport(Instant.EPOCH, HybridTimestamp.ZERO, new Report.Started(cause));
+        new TimestampedAuditReport(Instant.EPOCH, HybridTimestamp.ZERO, new Report.Started(cause));
     assertThat(ReportCodec.encode(reported).size()).isLessThan(400);
   }
 }

@@ -3,10 +3,11 @@
 package io.selvedge.wire;
 
 import io.selvedge.model.ActiveConnectors;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ExportedEdge;
@@ -29,6 +30,7 @@ import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.PodAddresses;
@@ -37,17 +39,15 @@ import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.model.RemoteEdgeTunnels;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 
 /** The values that the golden files encode. Each file is named after the type of its value. */
 final class WireExamples {
-  static final Subject EDGE1 = new Subject("beijing", "5f0c8d2e-edge1");
-  private static final Subject CLOUD1 = new Subject("beijing", "11aa22bb-cloud1");
+  static final RecordSubjectId EDGE1 = new RecordSubjectId("beijing", "5f0c8d2e-edge1");
+  private static final RecordSubjectId CLOUD1 = new RecordSubjectId("beijing", "11aa22bb-cloud1");
 
   private WireExamples() {}
 
@@ -102,7 +102,7 @@ final class WireExamples {
             cidrs("10.1.0.0/16"),
             false,
             2,
-            new AddressTranslation(
+            new ClusterCidrTranslation(
                 new TreeMap<>(Map.of(Cidr.parse("10.244.0.0/16"), Cidr.parse("10.192.0.0/16"))),
                 new TreeMap<>(Map.of(Cidr.parse("10.193.0.0/16"), Cidr.parse("10.244.0.0/16"))))),
         new MemberClusterProfile(
@@ -116,7 +116,7 @@ final class WireExamples {
         new RemoteClusterRoutes(routes),
         new ExportedEdge(
             "edge1", ikeKey, addresses, 4501, new NatMapping(address("203.0.113.7"), 14500, false)),
-        new RemoteEdgeTunnels(new TreeSet<>(List.of(new Subject("shanghai", "edge1")))));
+        new RemoteEdgeTunnels(new TreeSet<>(List.of(new RecordSubjectId("shanghai", "edge1")))));
   }
 
   private static List<Payload> policyPayloads() {
@@ -243,7 +243,7 @@ final class WireExamples {
   }
 
   static Stream<GossipMessage> messages() {
-    var scope = new Scope.OfNode(EDGE1);
+    var scope = new ReplicationScope.OfNode(EDGE1);
     var hash = Bytes.ofHex("000102030405060708090a0b0c0d0e0f");
     var eight = Bytes.ofHex("f0f1f2f3f4f5f6f7");
     var listed = new GossipMessage.ListedRecord(hash, new RecordVersion(1, 7), hash);
@@ -262,7 +262,7 @@ final class WireExamples {
 
   static Stream<Report> reports() {
     var cause =
-        ReportCause.of("community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
+        AuditEventCause.of("community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
     return Stream.of(
         new Report.Started(cause),
         new Report.PlanChanged(3, 1, cause),
@@ -293,15 +293,15 @@ final class WireExamples {
         new ReportMessage.Ack(key, 5, 12, now));
   }
 
-  static TimestampedReport reported(Report report) {
-    return new TimestampedReport(
+  static TimestampedAuditReport reported(Report report) {
+    return new TimestampedAuditReport(
         Instant.ofEpochMilli(1_772_366_400_001L),
         new HybridTimestamp(1_772_366_400_002L, 3),
         report);
   }
 
   private static Payload settings() {
-    var connectors = new TreeMap<Subject, List<IpAddress>>();
+    var connectors = new TreeMap<RecordSubjectId, List<IpAddress>>();
     connectors.put(CLOUD1, List.of(address("10.99.1.2"), address("fd00:99::2")));
     return TestPayloads.settings(
         "beijing",
@@ -316,11 +316,11 @@ final class WireExamples {
     return grant(List.of());
   }
 
-  static Payload grant(Collection<Subject> backbone) {
+  static Payload grant(Collection<RecordSubjectId> backbone) {
 
     return new Payload.NodeGrant(
         "edge1",
-        new TreeSet<>(List.of(Role.EDGE)),
+        new TreeSet<>(List.of(NodeRole.EDGE)),
         "plant-a",
         "cn-north-1a",
         "cn-north-1",
@@ -331,7 +331,7 @@ final class WireExamples {
         new TreeSet<>(backbone),
         RecordPublicKey.ofHex("11".repeat(32)),
         IkeKey.ofHex("22".repeat(91)),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 

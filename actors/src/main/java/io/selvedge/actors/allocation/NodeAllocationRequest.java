@@ -3,7 +3,7 @@
 package io.selvedge.actors.allocation;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +19,6 @@ import org.jspecify.annotations.Nullable;
 public record NodeAllocationRequest(
     String name, long admitted, boolean edge, SortedSet<Cidr> podCidrs, @Nullable NodeKeys keys) {
   public NodeAllocationRequest {
-    podCidrs = Immutable.sortedSet(podCidrs);
+    podCidrs = ImmutableCopies.sortedSet(podCidrs);
   }
 }

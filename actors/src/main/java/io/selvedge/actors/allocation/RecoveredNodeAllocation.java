@@ -7,4 +7,4 @@ package io.selvedge.actors.allocation;
  * node's published grant.
  */
 public record RecoveredNodeAllocation(
-    String uid, String name, NodeAllocation allocation, NodeKeys keys) {}
+    String uid, String name, NodeAddressAllocation allocation, NodeKeys keys) {}

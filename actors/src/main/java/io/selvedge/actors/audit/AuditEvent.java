@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param changes the changes that the event makes to the entity's state in the audit log
  * @param name the entity's display name from this event on, or null if the event sets no name
  */
-public record AuditEvent(HistoryEntry entry, List<AuditFactChange> changes, @Nullable String name) {
+public record AuditEvent(
+    AuditHistoryEntry entry, List<AuditFactChange> changes, @Nullable String name) {
   public AuditEvent {
     changes = List.copyOf(changes);
   }

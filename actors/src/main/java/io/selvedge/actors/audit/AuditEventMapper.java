@@ -10,10 +10,10 @@ import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.policy.PolicyEntityEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.site.SiteEvent;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.ReportCause;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 record AuditEventMapper(
     String summary,
-    @Nullable ReportCause cause,
+    @Nullable AuditEventCause cause,
     @Nullable ReporterAndTimestamps origin,
     List<AuditFactChange> changes,
     @Nullable String name,
@@ -63,7 +63,7 @@ record AuditEventMapper(
     var reported = read.origin;
     var decidedAt = event instanceof SiteEvent.Changed outage ? outage.since() : writtenAt;
     var entry =
-        new HistoryEntry(
+        new AuditHistoryEntry(
             entity,
             sequence,
             read.event == null ? eventName(event) : read.event,
@@ -81,12 +81,12 @@ record AuditEventMapper(
 
   static AuditEventMapper read(EntityId entity, Object event) {
     return switch (event) {
-      case FabricEvent of -> FabricEventMapper.read(of);
-      case NodeEvent of -> NodeEventMapper.read(entity, of);
-      case TunnelEvent of -> TunnelEventMapper.read(entity, of);
-      case SiteEvent.Changed of -> SiteOutages.read(entity, of);
-      case ResourceEvent of -> ResourceEventMapper.read(entity, of);
-      case PolicyEntityEvent of -> PolicyEventMapper.read(of);
+      case FabricEvent of -> FabricAuditEventMapper.read(of);
+      case NodeEvent of -> NodeAuditEventMapper.read(entity, of);
+      case TunnelEvent of -> TunnelAuditEventMapper.read(entity, of);
+      case SiteEvent.Changed of -> SiteOutageAuditLog.read(entity, of);
+      case ResourceEvent of -> ResourceAuditEventMapper.read(entity, of);
+      case PolicyEntityEvent of -> PolicyAuditEventMapper.read(of);
       default -> summarize(event.toString());
     };
   }
@@ -104,11 +104,11 @@ record AuditEventMapper(
         .because(of(record, "recovered"));
   }
 
-  AuditEventMapper because(@Nullable ReportCause why) {
+  AuditEventMapper because(@Nullable AuditEventCause why) {
     var sanitized =
         why == null
             ? null
-            : ReportCause.of(
+            : AuditEventCause.of(
                 (why.preexisting() ? "as found: " : "") + TextSanitizer.of(why.rule()),
                 why.records().stream().map(TextSanitizer::of).toList());
     return new AuditEventMapper(summary, sanitized, origin, changes, name, event);
@@ -122,12 +122,12 @@ record AuditEventMapper(
    */
   AuditEventMapper causedByIntent(IntentVersion intent, String rule) {
     var version = new RecordVersion(intent.epoch(), intent.revision());
-    return because(ReportCause.of(rule, List.of("intent@" + version)));
+    return because(AuditEventCause.of(rule, List.of("intent@" + version)));
   }
 
   /** Returns a copy with the cause and the time of a change in health. */
   AuditEventMapper becauseOf(HealthChange change, ReporterAndTimestamps reportOrigin) {
-    return because(new ReportCause(change.cause(), List.of(), change.ageMillis() == 0))
+    return because(new AuditEventCause(change.cause(), List.of(), change.ageMillis() == 0))
         .reportedBy(reportOrigin.backdated(change));
   }
 
@@ -147,8 +147,8 @@ record AuditEventMapper(
     return new AuditEventMapper(summary, cause, origin, changes, displayName, event);
   }
 
-  private static ReportCause of(SignedRecord record, String rule) {
-    return ReportCause.of(rule, List.of(name(record) + "@" + record.header().version()));
+  private static AuditEventCause of(SignedRecord record, String rule) {
+    return AuditEventCause.of(rule, List.of(name(record) + "@" + record.header().version()));
   }
 
   private static String name(SignedRecord record) {

@@ -8,21 +8,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * A change that an event makes to an entity's state in the audit log. The state consists of parts,
  * such as a node's declaration and its addresses, and each part has at most one value ({@link
- * AuditFact}) at a time.
+ * AuditedStateFact}) at a time.
  *
  * @param part the name of the part that changes
  * @param fact the new value, or null to clear the part
  * @param preexisting whether the value may already have been true before the event; if so, an equal
  *     stored value retains its start time
  */
-public record AuditFactChange(String part, @Nullable AuditFact fact, boolean preexisting) {
+public record AuditFactChange(String part, @Nullable AuditedStateFact fact, boolean preexisting) {
   /** The part for a node's health, and the prefix of the parts for a tunnel's health. */
   static final String HEALTH_PART = "health";
 
   /** The prefix of the parts for the outages of a site's nodes. */
   static final String OFFLINE_PART = "offline ";
 
-  public AuditFactChange(String part, @Nullable AuditFact fact) {
+  public AuditFactChange(String part, @Nullable AuditedStateFact fact) {
     this(part, fact, false);
   }
 
@@ -35,7 +35,7 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean pre
     var cause =
         change.level() == HealthChange.Level.HEALTHY ? "" : TextSanitizer.of(change.cause());
     return new AuditFactChange(
-        healthPart(reporter), new AuditFact.Health(cause, change.level(), reporter), true);
+        healthPart(reporter), new AuditedStateFact.Health(cause, change.level(), reporter), true);
   }
 
   static String healthPart(@Nullable String reporter) {
@@ -67,7 +67,7 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean pre
    * Returns whether this change only repeats the value that the audit log already has. The stored
    * value then retains its original start time.
    */
-  boolean confirms(@Nullable AuditFact previous) {
+  boolean confirms(@Nullable AuditedStateFact previous) {
     return preexisting
         && fact != null
         && previous != null
@@ -79,15 +79,17 @@ public record AuditFactChange(String part, @Nullable AuditFact fact, boolean pre
    * marked as having an unknown start time if the node did not observe the change and there is no
    * previous state. A healthy tunnel needs a value only if it has recovered from an outage.
    */
-  @Nullable AuditFact after(@Nullable AuditFact previous) {
+  @Nullable AuditedStateFact after(@Nullable AuditedStateFact previous) {
     if (previous == null
-        && fact instanceof AuditFact.Health(_, var health, var reporter)
+        && fact instanceof AuditedStateFact.Health(_, var health, var reporter)
         && health == HealthChange.Level.HEALTHY
         && reporter != null) {
       return null;
     }
-    return preexisting && previous == null && fact instanceof AuditFact.ReportedTunnelState end
-        ? new AuditFact.ReportedTunnelState(end.reporter(), end.health(), end.detail(), true)
+    return preexisting
+            && previous == null
+            && fact instanceof AuditedStateFact.ReportedTunnelState end
+        ? new AuditedStateFact.ReportedTunnelState(end.reporter(), end.health(), end.detail(), true)
         : fact;
   }
 }

@@ -18,8 +18,9 @@ import java.util.Set;
  * clocks and polling times of the two nodes.
  */
 final class AuditHistorySorter {
-  static final Comparator<HistoryEntry> BY_TIME =
-      Comparator.comparing(HistoryEntry::happened).thenComparingLong(HistoryEntry::sequence);
+  static final Comparator<AuditHistoryEntry> BY_TIME =
+      Comparator.comparing(AuditHistoryEntry::happened)
+          .thenComparingLong(AuditHistoryEntry::sequence);
 
   private static final String PLANNED = "planned";
   private static final String REMOVED = "removed";
@@ -32,16 +33,16 @@ final class AuditHistorySorter {
   private static final class TunnelEndTracker {
     int planned = -1;
     int removed = -1;
-    HistoryEntry last;
+    AuditHistoryEntry last;
 
-    TunnelEndTracker(HistoryEntry last) {
+    TunnelEndTracker(AuditHistoryEntry last) {
       this.last = last;
     }
   }
 
-  static List<HistoryEntry> of(Collection<HistoryEntry> entries) {
+  static List<AuditHistoryEntry> of(Collection<AuditHistoryEntry> entries) {
     var byTime = entries.stream().sorted(BY_TIME).toList();
-    var ordered = new ArrayList<HistoryEntry>();
+    var ordered = new ArrayList<AuditHistoryEntry>();
     var ends = new HashMap<String, TunnelEndTracker>();
     for (int i = 0; i < byTime.size(); i++) {
       var entry = byTime.get(i);

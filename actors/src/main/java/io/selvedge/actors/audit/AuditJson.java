@@ -5,11 +5,11 @@ package io.selvedge.actors.audit;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.selvedge.model.ReportCause;
+import io.selvedge.model.AuditEventCause;
 
 /**
- * Converts {@link AuditFact}, {@link ReportCause} and {@link ExpiredEventsCheckpoint} values to and
- * from the JSON that is stored in the database.
+ * Converts {@link AuditedStateFact}, {@link AuditEventCause} and {@link AuditRetentionCheckpoint}
+ * values to and from the JSON that is stored in the database.
  */
 final class AuditJson {
   private static final ObjectMapper MAPPER =
@@ -17,28 +17,28 @@ final class AuditJson {
 
   private AuditJson() {}
 
-  static AuditFact fact(String json) {
-    return read(json, AuditFact.class);
+  static AuditedStateFact fact(String json) {
+    return read(json, AuditedStateFact.class);
   }
 
-  static ReportCause cause(String json) {
-    return read(json, ReportCause.class);
+  static AuditEventCause cause(String json) {
+    return read(json, AuditEventCause.class);
   }
 
-  static ExpiredEventsCheckpoint checkpoint(String json) {
-    return read(json, ExpiredEventsCheckpoint.class);
+  static AuditRetentionCheckpoint checkpoint(String json) {
+    return read(json, AuditRetentionCheckpoint.class);
   }
 
-  static String text(ExpiredEventsCheckpoint checkpoint) {
-    return write(checkpoint, ExpiredEventsCheckpoint.class);
+  static String text(AuditRetentionCheckpoint checkpoint) {
+    return write(checkpoint, AuditRetentionCheckpoint.class);
   }
 
-  static String text(AuditFact fact) {
-    return write(fact, AuditFact.class);
+  static String text(AuditedStateFact fact) {
+    return write(fact, AuditedStateFact.class);
   }
 
-  static String text(ReportCause cause) {
-    return write(cause, ReportCause.class);
+  static String text(AuditEventCause cause) {
+    return write(cause, AuditEventCause.class);
   }
 
   private static <T> T read(String json, Class<T> type) {

@@ -29,7 +29,7 @@ import java.util.Optional;
  * <p>The journal reader skips a sequence number that does not appear within a few seconds, for
  * example when a cloud node freezes between writing and committing. If a later event of the same
  * entity reveals such a gap, this handler reads the missing events directly from the journal.
- * Events that have expired also leave gaps; see {@link ExpiredEventsCheckpoint}.
+ * Events that have expired also leave gaps; see {@link AuditRetentionCheckpoint}.
  */
 final class AuditProjectionHandler
     extends JdbcHandler<List<EventEnvelope<Object>>, ProjectionJdbcSession> {
@@ -43,7 +43,7 @@ final class AuditProjectionHandler
     this.json = mapper(system);
   }
 
-  /** Returns the mapper for the events in {@link HistoryEntry#details}. */
+  /** Returns the mapper for the events in {@link AuditHistoryEntry#details}. */
   static ObjectMapper mapper(ActorSystem<?> system) {
     return JacksonObjectMapperProvider.get(system).getOrCreate("jackson-json", Optional.empty());
   }

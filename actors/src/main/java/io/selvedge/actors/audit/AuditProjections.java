@@ -16,9 +16,9 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PolicyEntityIds;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.AkkaProjectionPartition;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.PersistenceIds;
-import io.selvedge.actors.persistence.ProjectionSlice;
 import io.selvedge.membership.AkkaClusterComponent;
 import java.time.Duration;
 import java.util.List;
@@ -51,18 +51,19 @@ public final class AuditProjections implements AkkaClusterComponent {
    */
   private static final Duration START_DELAY = Duration.ofSeconds(3);
 
-  private final Journal journal;
+  private final JournalDatabase journal;
   private final BooleanSupplier shouldWait;
 
   /** The input of one audit projection: one partition (slice) of the events of one entity kind. */
-  record ProjectionSource(EntityKind kind, ProjectionSlice slice) {
+  record ProjectionSource(EntityKind kind, AkkaProjectionPartition slice) {
     static final List<ProjectionSource> ALL =
         Stream.of(EntityKind.values())
             .filter(kind -> kind != EntityKind.POLICY)
             .map(PersistenceIds::taggedAs)
             .distinct()
             .flatMap(kind ->
-                ProjectionSlice.all().stream().map(slice -> new ProjectionSource(kind, slice)))
+                AkkaProjectionPartition.all().stream()
+                    .map(slice -> new ProjectionSource(kind, slice)))
             .toList();
 
     /**
@@ -71,7 +72,8 @@ public final class AuditProjections implements AkkaClusterComponent {
      */
     static final ProjectionSource POLICIES =
         new ProjectionSource(
-            EntityKind.POLICY, ProjectionSlice.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
+            EntityKind.POLICY,
+            AkkaProjectionPartition.of(PersistenceIds.of(PolicyEntityIds.HISTORY)));
 
     String tag() {
       return slice.tag(PersistenceIds.kind(kind));
@@ -84,7 +86,7 @@ public final class AuditProjections implements AkkaClusterComponent {
    * @param shouldWait returns whether more urgent work is pending; polled until it first returns
    *     false
    */
-  public AuditProjections(Journal journal, BooleanSupplier shouldWait) {
+  public AuditProjections(JournalDatabase journal, BooleanSupplier shouldWait) {
     this.journal = journal;
     this.shouldWait = shouldWait;
   }

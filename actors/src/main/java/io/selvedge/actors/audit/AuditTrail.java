@@ -111,7 +111,7 @@ public interface AuditTrail {
      * @param expiredUntil the time up to which entries are missing because they have expired (see
      *     {@link AuditRetention}), or null if no entry of the queried period has expired
      */
-    record Entries(List<HistoryEntry> entries, @Nullable Instant expiredUntil)
+    record Entries(List<AuditHistoryEntry> entries, @Nullable Instant expiredUntil)
         implements HistoryResult {
       public Entries {
         entries = List.copyOf(entries);

@@ -7,7 +7,7 @@ import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.DidYouMean;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -60,8 +60,8 @@ interface EntityNameResolver {
     return findByName(TunnelId.of(a.get(), b.get()).toString());
   }
 
-  private Optional<Subject> node(String name) {
-    return Optional.ofNullable(findByName(name).get(EntityKind.NODE)).map(Subject::parse);
+  private Optional<RecordSubjectId> node(String name) {
+    return Optional.ofNullable(findByName(name).get(EntityKind.NODE)).map(RecordSubjectId::parse);
   }
 
   /**

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import io.selvedge.actors.audit.AuditFact.DeclaredFabricSettings;
+import io.selvedge.actors.audit.AuditedStateFact.DeclaredFabricSettings;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -10,7 +10,7 @@ import io.selvedge.actors.audit.FabricStatus.Tunnel;
 import io.selvedge.actors.audit.FabricStatus.TunnelEnd;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.model.HealthChange;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.ServiceRecordSplitter;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,28 +28,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the fabric's status from the pieces of entity state ({@link AuditFact}) that the audit log
- * has for one point in time. The pieces may be added in any order.
+ * Builds the fabric's status from the pieces of entity state ({@link AuditedStateFact}) that the
+ * audit log has for one point in time. The pieces may be added in any order.
  *
  * <p>The console builds a status for each step of its time slider, so the code for each node and
  * tunnel avoids streams, which are slow with the JVM's client compiler.
  */
 final class FabricStatusBuilder {
-  private static final String CONNECTOR = Role.CONNECTOR.toString();
+  private static final String CONNECTOR = NodeRole.CONNECTOR.toString();
 
   /**
    * A piece of an entity's state from the audit log, with the time since which it has been valid.
    *
    * @param until the time at which the value was replaced, or null; needed only for health
    */
-  record TimestampedFact(EntityId entity, Instant since, AuditFact fact, @Nullable Instant until) {}
+  record TimestampedFact(
+      EntityId entity, Instant since, AuditedStateFact fact, @Nullable Instant until) {}
 
   /** The facts about one node id, which need not belong to a declared node. */
   private static final class NodeFacts {
     private final String id;
     private @Nullable NodeHealthPeriod health;
-    private AuditFact.@Nullable DeclaredNodeAttributes declared;
-    private AuditFact.@Nullable NodeAllocation addresses;
+    private AuditedStateFact.@Nullable DeclaredNodeAttributes declared;
+    private AuditedStateFact.@Nullable NodeAllocation addresses;
     private @Nullable String problem;
     private Instant since = Instant.EPOCH;
     private boolean connector;
@@ -77,38 +78,38 @@ final class FabricStatusBuilder {
   private final Map<String, NodeHealthPeriod> outages = new HashMap<>();
   private final List<TimestampedFact> communities = new ArrayList<>();
   private final SortedMap<String, Service> services = new TreeMap<>();
-  private AuditFact.@Nullable DeclaredFabricSettings fabric;
+  private AuditedStateFact.@Nullable DeclaredFabricSettings fabric;
 
   void add(TimestampedFact dated) {
     var id = dated.entity().id();
     switch (dated.fact()) {
-      case AuditFact.ReportedTunnelState _ -> factsOfTunnel(id).add(dated);
-      case AuditFact.AllocationRejection value -> factsOfNode(id).problem = value.message();
-      case AuditFact.Health value -> {
+      case AuditedStateFact.ReportedTunnelState _ -> factsOfTunnel(id).add(dated);
+      case AuditedStateFact.AllocationRejection value -> factsOfNode(id).problem = value.message();
+      case AuditedStateFact.Health value -> {
         if (value.reporter() == null) {
           factsOfNode(id).health = period(dated, value);
         } else {
           factsOfTunnel(id).add(dated);
         }
       }
-      case AuditFact.DeclaredNodeAttributes value -> {
+      case AuditedStateFact.DeclaredNodeAttributes value -> {
         var node = factsOfNode(id);
         node.declared = value;
         node.name = value.name();
         node.connector = value.roles().contains(CONNECTOR);
         node.since = node.addresses == null ? dated.since() : node.since;
       }
-      case AuditFact.NodeAllocation value -> {
+      case AuditedStateFact.NodeAllocation value -> {
         var node = factsOfNode(id);
         node.addresses = value;
         node.since = dated.since();
       }
-      case AuditFact.DeclaredFabricSettings value -> fabric = value;
-      case AuditFact.Offline value ->
+      case AuditedStateFact.DeclaredFabricSettings value -> fabric = value;
+      case AuditedStateFact.Offline value ->
           outages.put(
               value.node(), new NodeHealthPeriod("offline", null, dated.since(), dated.until()));
-      case AuditFact.CommunityDeclaration _ -> communities.add(dated);
-      case AuditFact.DeclaredService(var ips, var ports, var pods) ->
+      case AuditedStateFact.CommunityDeclaration _ -> communities.add(dated);
+      case AuditedStateFact.DeclaredService(var ips, var ports, var pods) ->
           services.merge(
               ServiceRecordSplitter.serviceOf(id),
               new Service(ServiceRecordSplitter.serviceOf(id), dated.since(), ips, ports, pods),
@@ -136,7 +137,7 @@ final class FabricStatusBuilder {
     boolean complete =
         communities.stream()
             .allMatch(each ->
-                each.fact() instanceof AuditFact.CommunityDeclaration(var members)
+                each.fact() instanceof AuditedStateFact.CommunityDeclaration(var members)
                     && members.stream().allMatch(id -> declared(id) != null));
     var removedNames = complete ? Map.<String, String>of() : allNames.get();
     return new FabricStatus(
@@ -237,11 +238,11 @@ final class FabricStatusBuilder {
     NodeHealthPeriod health = null;
     boolean undated = false;
     for (var dated : facts) {
-      if (dated.fact() instanceof AuditFact.ReportedTunnelState end
+      if (dated.fact() instanceof AuditedStateFact.ReportedTunnelState end
           && node.id.equals(end.reporter())) {
         path = new TunnelEnd(node.name, end.health(), end.detail(), dated.since(), null, null);
         undated = end.undated();
-      } else if (dated.fact() instanceof AuditFact.Health reported
+      } else if (dated.fact() instanceof AuditedStateFact.Health reported
           && node.id.equals(reported.reporter())) {
         health = period(dated, reported);
       }
@@ -249,7 +250,7 @@ final class FabricStatusBuilder {
     return path == null ? null : new TunnelEndReport(withHealth(path, health), undated);
   }
 
-  private static NodeHealthPeriod period(TimestampedFact dated, AuditFact.Health fact) {
+  private static NodeHealthPeriod period(TimestampedFact dated, AuditedStateFact.Health fact) {
     var cause = fact.health() == HealthChange.Level.HEALTHY ? null : fact.cause();
     return new NodeHealthPeriod(fact.health().toString(), cause, dated.since(), dated.until());
   }
@@ -300,7 +301,7 @@ final class FabricStatusBuilder {
   }
 
   private Stream<Community> community(TimestampedFact dated, Map<String, String> removedNames) {
-    return dated.fact() instanceof AuditFact.CommunityDeclaration(var members)
+    return dated.fact() instanceof AuditedStateFact.CommunityDeclaration(var members)
         ? Stream.of(
             new Community(
                 dated.entity().id(),

@@ -73,7 +73,7 @@ public final class HistoryQueryByNodeName {
     var entries = entries(latest);
     var entity =
         entries.stream()
-            .map(HistoryEntry::entity)
+            .map(AuditHistoryEntry::entity)
             .filter(id -> id.kind() != EntityKind.SITE && !query.name().isEmpty())
             .findFirst()
             .map(EntityId::id)
@@ -83,7 +83,7 @@ public final class HistoryQueryByNodeName {
       return new Result(latest, entity);
     }
     boolean known = latest instanceof AuditTrail.HistoryResult.Entries;
-    var found = new LinkedHashSet<HistoryEntry>();
+    var found = new LinkedHashSet<AuditHistoryEntry>();
     var results = new ArrayList<>(List.of(latest));
     for (var name : earlier) {
       var result =
@@ -103,7 +103,7 @@ public final class HistoryQueryByNodeName {
     found.addAll(entries);
     var combined = new ArrayList<>(found);
     // An earlier node's last events may follow the first events of its successor.
-    combined.sort(Comparator.comparing(HistoryEntry::happened));
+    combined.sort(Comparator.comparing(AuditHistoryEntry::happened));
     var limited = combined.subList(Math.max(0, combined.size() - query.limit()), combined.size());
     var all = new AuditTrail.HistoryResult.Entries(limited, expiredUntil(results));
     return new Result(known ? all : latest, entity);
@@ -144,7 +144,7 @@ public final class HistoryQueryByNodeName {
         : subjects.subList(Math.max(0, subjects.size() - MAX_NODES_PER_NAME), subjects.size());
   }
 
-  private static List<HistoryEntry> entries(AuditTrail.HistoryResult result) {
+  private static List<AuditHistoryEntry> entries(AuditTrail.HistoryResult result) {
     return result instanceof AuditTrail.HistoryResult.Entries(var entries, _) ? entries : List.of();
   }
 }

@@ -5,15 +5,15 @@ package io.selvedge.actors.audit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.persistence.JdbcStatements;
 import io.selvedge.actors.persistence.PersistenceIds;
-import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes each entity's {@link ExpiredEventsCheckpoint}, using a connection that the
+ * Reads and writes each entity's {@link AuditRetentionCheckpoint}, using a connection that the
  * caller owns. Checkpoints are rows of the journal's snapshot table, with ids such as {@code
  * Audit|Node|beijing/uid-1}. They are therefore part of every backup, and they survive a rebuild of
  * the audit tables.
@@ -31,7 +31,7 @@ record JdbcAuditCheckpoints(Connection connection) {
   /** The id of Akka's JSON serializer. Akka never reads these rows. */
   private static final int JSON_SERIALIZER = 31;
 
-  ExpiredEventsCheckpoint of(EntityId entity) throws SQLException {
+  AuditRetentionCheckpoint of(EntityId entity) throws SQLException {
     return read(id(entity));
   }
 
@@ -41,13 +41,13 @@ record JdbcAuditCheckpoints(Connection connection) {
   }
 
   /** Replaces an entity's checkpoint. The caller's transaction must exclude other writers. */
-  void save(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
+  void save(EntityId entity, AuditRetentionCheckpoint checkpoint) throws SQLException {
     write(id(entity), checkpoint);
     if (checkpoint.millis() > read(LATEST).millis()) {
       write(
           LATEST,
-          new ExpiredEventsCheckpoint(
-              1, checkpoint.millis(), 0, ExpiredEventsCheckpoint.NONE.parts()));
+          new AuditRetentionCheckpoint(
+              1, checkpoint.millis(), 0, AuditRetentionCheckpoint.NONE.parts()));
     }
   }
 
@@ -55,15 +55,16 @@ record JdbcAuditCheckpoints(Connection connection) {
     return PREFIX + PersistenceIds.of(entity).id();
   }
 
-  private ExpiredEventsCheckpoint read(String id) throws SQLException {
+  private AuditRetentionCheckpoint read(String id) throws SQLException {
     var sql = "SELECT snapshot_payload FROM snapshot WHERE persistence_id = ?";
-    var found = Sql.query(connection, sql, row -> new String(row.getBytes(1), UTF_8), id);
-    return found.isEmpty() ? ExpiredEventsCheckpoint.NONE : AuditJson.checkpoint(found.getFirst());
+    var found =
+        JdbcStatements.query(connection, sql, row -> new String(row.getBytes(1), UTF_8), id);
+    return found.isEmpty() ? AuditRetentionCheckpoint.NONE : AuditJson.checkpoint(found.getFirst());
   }
 
-  private void write(String id, ExpiredEventsCheckpoint checkpoint) throws SQLException {
-    Sql.update(connection, "DELETE FROM snapshot WHERE persistence_id = ?", id);
-    Sql.update(
+  private void write(String id, AuditRetentionCheckpoint checkpoint) throws SQLException {
+    JdbcStatements.update(connection, "DELETE FROM snapshot WHERE persistence_id = ?", id);
+    JdbcStatements.update(
         connection,
         "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot_ser_id,"
             + " snapshot_ser_manifest, snapshot_payload) VALUES (?, ?, ?, ?, ?, ?)",

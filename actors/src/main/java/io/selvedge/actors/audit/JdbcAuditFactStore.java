@@ -3,7 +3,7 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -11,9 +11,9 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the time interval during which each piece of entity state ({@link AuditFact}) is valid. A
- * new value ends the interval of the previous value. A value that arrives late is inserted at its
- * own timestamp and is valid until the next stored value starts.
+ * Stores the time interval during which each piece of entity state ({@link AuditedStateFact}) is
+ * valid. A new value ends the interval of the previous value. A value that arrives late is inserted
+ * at its own timestamp and is valid until the next stored value starts.
  */
 final class JdbcAuditFactStore implements AutoCloseable {
   private static final String FROM_PART =
@@ -26,7 +26,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
   private final PreparedStatement delete;
   private final PreparedStatement insert;
 
-  private record ValidityInterval(long begins, long ends, @Nullable AuditFact fact) {}
+  private record ValidityInterval(long begins, long ends, @Nullable AuditedStateFact fact) {}
 
   JdbcAuditFactStore(Connection connection) throws SQLException {
     before =
@@ -60,11 +60,15 @@ final class JdbcAuditFactStore implements AutoCloseable {
     var part = change.part();
     long begins = event.millis();
     long searchUpTo = change.isAppendOnly() ? RelationalIntervalTree.LATEST : begins;
-    var earlier = Sql.rows(Sql.bind(before, kind, id, part, searchUpTo), this::interval);
-    AuditFact previous = null;
+    var earlier =
+        JdbcStatements.rows(
+            JdbcStatements.bind(before, kind, id, part, searchUpTo), this::interval);
+    AuditedStateFact previous = null;
     long ends;
     if (earlier.isEmpty()) {
-      var later = Sql.rows(Sql.bind(next, kind, id, part, begins), row -> row.getLong(1));
+      var later =
+          JdbcStatements.rows(
+              JdbcStatements.bind(next, kind, id, part, begins), row -> row.getLong(1));
       ends = later.isEmpty() ? RelationalIntervalTree.NEVER : later.getFirst();
     } else {
       var interval = earlier.getFirst();
@@ -76,17 +80,18 @@ final class JdbcAuditFactStore implements AutoCloseable {
       begins = change.begins(event, interval.begins());
       if (interval.begins() == begins) {
         // If two events have the same millisecond, the later event wins.
-        Sql.bind(delete, kind, id, part, begins).executeUpdate();
+        JdbcStatements.bind(delete, kind, id, part, begins).executeUpdate();
       } else {
         long node = treeNode(previous, interval.begins(), begins);
-        Sql.bind(update, begins, node, kind, id, part, interval.begins()).executeUpdate();
+        JdbcStatements.bind(update, begins, node, kind, id, part, interval.begins())
+            .executeUpdate();
       }
     }
     insert(event.entity(), part, new ValidityInterval(begins, ends, change.after(previous)));
   }
 
   /** Stores the values of a checkpoint. Their parts must not have a value yet. */
-  void restore(EntityId entity, ExpiredEventsCheckpoint checkpoint) throws SQLException {
+  void restore(EntityId entity, AuditRetentionCheckpoint checkpoint) throws SQLException {
     for (var part : checkpoint.parts().entrySet()) {
       var value = part.getValue();
       insert(
@@ -98,7 +103,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
 
   private void insert(EntityId entity, String part, ValidityInterval interval) throws SQLException {
     var fact = interval.fact();
-    Sql.bind(
+    JdbcStatements.bind(
             insert,
             entity.kind().name(),
             entity.id(),
@@ -110,7 +115,7 @@ final class JdbcAuditFactStore implements AutoCloseable {
         .executeUpdate();
   }
 
-  private static long treeNode(@Nullable AuditFact fact, long begins, long ends) {
+  private static long treeNode(@Nullable AuditedStateFact fact, long begins, long ends) {
     return fact == null ? RelationalIntervalTree.NO_FACT : RelationalIntervalTree.of(begins, ends);
   }
 

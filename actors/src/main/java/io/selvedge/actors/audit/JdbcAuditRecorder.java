@@ -3,7 +3,7 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
 import io.selvedge.model.HybridTimestamp;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -40,7 +40,7 @@ public final class JdbcAuditRecorder {
   record RecordedPosition(long sequence, HybridTimestamp happened) {
     static final RecordedPosition NONE = new RecordedPosition(0, HybridTimestamp.ZERO);
 
-    RecordedPosition advance(HistoryEntry next) {
+    RecordedPosition advance(AuditHistoryEntry next) {
       return new RecordedPosition(next.sequence(), happened.max(next.happened()));
     }
   }
@@ -57,7 +57,7 @@ public final class JdbcAuditRecorder {
    *     result of expiry
    */
   public void record(List<AuditEvent> events) throws SQLException {
-    var resumed = new HashMap<EntityId, ExpiredEventsCheckpoint>();
+    var resumed = new HashMap<EntityId, AuditRetentionCheckpoint>();
     var fresh = fresh(events, resumed);
     positions.clear();
     try (var insert = connection.prepareStatement(HISTORY)) {
@@ -118,11 +118,11 @@ public final class JdbcAuditRecorder {
     var sql =
         "SELECT sequence_number, happened, hlc_count FROM history WHERE kind = ? AND entity = ?"
             + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
-    Sql.RowMapper<RecordedPosition> last =
+    JdbcStatements.RowMapper<RecordedPosition> last =
         row ->
             new RecordedPosition(
                 row.getLong(1), new HybridTimestamp(row.getLong(2), row.getInt(3)));
-    var rows = Sql.query(connection, sql, last, entity.kind().name(), entity.id());
+    var rows = JdbcStatements.query(connection, sql, last, entity.kind().name(), entity.id());
     return rows.isEmpty() ? RecordedPosition.NONE : rows.getFirst();
   }
 
@@ -132,7 +132,8 @@ public final class JdbcAuditRecorder {
    * @param resumed receives the checkpoints that are directly followed by one of those events
    */
   private List<AuditEvent> fresh(
-      List<AuditEvent> events, Map<EntityId, ExpiredEventsCheckpoint> resumed) throws SQLException {
+      List<AuditEvent> events, Map<EntityId, AuditRetentionCheckpoint> resumed)
+      throws SQLException {
     var last = new HashMap<EntityId, Long>();
     var fresh = new ArrayList<AuditEvent>();
     for (var each : events) {
@@ -162,9 +163,9 @@ public final class JdbcAuditRecorder {
     return last == null ? last(entity).sequence() : last;
   }
 
-  private static void bind(PreparedStatement insert, HistoryEntry entry) throws SQLException {
+  private static void bind(PreparedStatement insert, AuditHistoryEntry entry) throws SQLException {
     var cause = entry.cause();
-    Sql.bind(
+    JdbcStatements.bind(
         insert,
         entry.entity().kind().name(),
         entry.entity().id(),

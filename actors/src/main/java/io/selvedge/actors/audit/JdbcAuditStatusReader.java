@@ -59,7 +59,7 @@ public final class JdbcAuditStatusReader implements AuditStatusReader {
   private final int checkedFactsPerSecond;
 
   /** Caches parsed facts by their JSON, because a node reports equal facts for many tunnels. */
-  private final Map<String, AuditFact> parsed = new ConcurrentHashMap<>();
+  private final Map<String, AuditedStateFact> parsed = new ConcurrentHashMap<>();
 
   private volatile @Nullable FactSnapshot mirror;
 

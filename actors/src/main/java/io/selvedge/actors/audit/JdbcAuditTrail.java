@@ -6,10 +6,10 @@ import io.selvedge.actors.audit.FabricStatusBuilder.TimestampedFact;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PolicyEntityIds;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcAuditTrail implements AuditTrail {
   private static final String BOOKKEEPING_EVENTS =
-      Texts.join(", ", Query.BOOKKEEPING_EVENTS, "'%s'"::formatted);
+      TextFormatting.join(", ", Query.BOOKKEEPING_EVENTS, "'%s'"::formatted);
 
   private final DataSource database;
 
@@ -62,7 +62,7 @@ public final class JdbcAuditTrail implements AuditTrail {
         return why;
       }
       if (isPolicy(connection, query)) {
-        var pattern = PolicyEventMapper.summaryPattern(query.name());
+        var pattern = PolicyAuditEventMapper.summaryPattern(query.name());
         return new HistoryResult.Entries(
             entries(connection, PolicyEntityIds.HISTORY, pattern, query), null);
       }
@@ -147,9 +147,9 @@ public final class JdbcAuditTrail implements AuditTrail {
         "SELECT kind, entity, begins, fact, ends FROM audit_fact WHERE kind = 'NODE'"
             + " AND part = ? AND fact IS NOT NULL ORDER BY begins";
     var names = new LinkedHashMap<String, String>();
-    var part = NodeEventMapper.DECLARATION_PART;
+    var part = NodeAuditEventMapper.DECLARATION_PART;
     for (var dated : query(sql, JdbcAuditTrail::datedFact, part)) {
-      if (dated.fact() instanceof AuditFact.DeclaredNodeAttributes node) {
+      if (dated.fact() instanceof AuditedStateFact.DeclaredNodeAttributes node) {
         names.putLast(dated.entity().id(), node.name());
       }
     }
@@ -200,7 +200,7 @@ public final class JdbcAuditTrail implements AuditTrail {
   }
 
   private static String values(List<Long> nodes) {
-    return Texts.join(", ", nodes, "(CAST(%d AS BIGINT))"::formatted);
+    return TextFormatting.join(", ", nodes, "(CAST(%d AS BIGINT))"::formatted);
   }
 
   private static TimestampedFact datedFact(ResultSet row) throws SQLException {
@@ -219,9 +219,10 @@ public final class JdbcAuditTrail implements AuditTrail {
   private static boolean isPolicy(Connection connection, Query query) throws SQLException {
     var id = PolicyEntityIds.HISTORY;
     var sql = "SELECT 1 FROM history WHERE kind = ? AND entity = ? AND message LIKE ? LIMIT 1";
-    var pattern = PolicyEventMapper.summaryPattern(query.name());
+    var pattern = PolicyAuditEventMapper.summaryPattern(query.name());
     return (query.kind() == null || query.kind() == id.kind())
-        && !Sql.query(connection, sql, _ -> true, id.kind().name(), id.id(), pattern).isEmpty();
+        && !JdbcStatements.query(connection, sql, _ -> true, id.kind().name(), id.id(), pattern)
+            .isEmpty();
   }
 
   /** Returns whether the query names a site that has had an outage, or that has nodes. */
@@ -231,25 +232,25 @@ public final class JdbcAuditTrail implements AuditTrail {
             + " SELECT 1 FROM audit_fact WHERE kind = 'NODE' AND POSITION(? IN fact) > 0 LIMIT 1";
     var field = "\"site\":\"%s\"".formatted(query.name());
     return (query.kind() == null || query.kind() == EntityKind.SITE)
-        && !Sql.query(connection, sql, _ -> true, query.name(), field).isEmpty();
+        && !JdbcStatements.query(connection, sql, _ -> true, query.name(), field).isEmpty();
   }
 
   /** Returns the entries of a node, with the outages of its site that affected it. */
-  private static List<HistoryEntry> nodeEntries(Connection connection, EntityId id, Query query)
-      throws SQLException {
+  private static List<AuditHistoryEntry> nodeEntries(
+      Connection connection, EntityId id, Query query) throws SQLException {
     var entries = new ArrayList<>(entries(connection, id, "%", query));
     var sql =
         "SELECT fact FROM audit_fact WHERE kind = 'NODE' AND entity = ? AND part = ? AND fact IS"
             + " NOT NULL";
-    var outages = new HashSet<HistoryEntry>();
+    var outages = new HashSet<AuditHistoryEntry>();
     for (var fact :
-        Sql.query(
+        JdbcStatements.query(
             connection,
             sql,
             row -> AuditJson.fact(row.getString(1)),
             id.id(),
-            NodeEventMapper.DECLARATION_PART)) {
-      var node = (AuditFact.DeclaredNodeAttributes) fact;
+            NodeAuditEventMapper.DECLARATION_PART)) {
+      var node = (AuditedStateFact.DeclaredNodeAttributes) fact;
       outages.addAll(
           latest(
               connection,
@@ -266,7 +267,7 @@ public final class JdbcAuditTrail implements AuditTrail {
   }
 
   /** Returns the entries of all entities. Most reports of nodes need a kind or {@code notes}. */
-  private static List<HistoryEntry> fabricEntries(Connection connection, Query query)
+  private static List<AuditHistoryEntry> fabricEntries(Connection connection, Query query)
       throws SQLException {
     var kind = query.kind() == null ? "1 = 1" : "kind = '%s'".formatted(query.kind().name());
     var omitted =
@@ -279,7 +280,7 @@ public final class JdbcAuditTrail implements AuditTrail {
   }
 
   /** Returns the latest entries of the queried period that meet an SQL condition, oldest first. */
-  private static List<HistoryEntry> latest(
+  private static List<AuditHistoryEntry> latest(
       Connection connection, Query query, String condition, Object... parameters)
       throws SQLException {
     var sql =
@@ -289,12 +290,12 @@ public final class JdbcAuditTrail implements AuditTrail {
                 millis(query.since(), 0),
                 millis(query.until(), Long.MAX_VALUE),
                 query.limit());
-    Sql.RowMapper<HistoryEntry> entry =
+    JdbcStatements.RowMapper<AuditHistoryEntry> entry =
         row ->
             entry(
                 new EntityId(EntityKind.valueOf(row.getString("kind")), row.getString("entity")),
                 row);
-    return Sql.query(connection, sql, entry, parameters).stream()
+    return JdbcStatements.query(connection, sql, entry, parameters).stream()
         .sorted(AuditHistorySorter.BY_TIME)
         .toList();
   }
@@ -316,7 +317,7 @@ public final class JdbcAuditTrail implements AuditTrail {
             .formatted(RelationalIntervalTree.OPEN);
     var recorded = new HashMap<String, Map<String, Instant>>();
     for (var dated : query(sql, JdbcAuditTrail::datedFact)) {
-      if (dated.fact() instanceof AuditFact.Offline(var node)) {
+      if (dated.fact() instanceof AuditedStateFact.Offline(var node)) {
         recorded
             .computeIfAbsent(dated.entity().id(), _ -> new HashMap<>())
             .put(node, dated.since());
@@ -337,7 +338,7 @@ public final class JdbcAuditTrail implements AuditTrail {
     return builder.at(now, Map::of);
   }
 
-  private static List<HistoryEntry> entries(
+  private static List<AuditHistoryEntry> entries(
       Connection connection, EntityId id, String summaryPattern, Query query) throws SQLException {
     var sql =
         "SELECT * FROM history WHERE kind = ? AND entity = ? AND sequence_number > ?"
@@ -349,7 +350,7 @@ public final class JdbcAuditTrail implements AuditTrail {
                     + " sequence_number DESC")
             + " LIMIT ?";
     return AuditHistorySorter.of(
-        Sql.query(
+        JdbcStatements.query(
             connection,
             sql,
             row -> entry(id, row),
@@ -366,10 +367,10 @@ public final class JdbcAuditTrail implements AuditTrail {
     return bound == null ? fallback : bound.toEpochMilli();
   }
 
-  static HistoryEntry entry(EntityId id, ResultSet row) throws SQLException {
+  static AuditHistoryEntry entry(EntityId id, ResultSet row) throws SQLException {
     long nodeTime = row.getLong("node_time");
     boolean isReported = !row.wasNull();
-    return new HistoryEntry(
+    return new AuditHistoryEntry(
         id,
         row.getLong("sequence_number"),
         row.getString("event"),
@@ -382,14 +383,14 @@ public final class JdbcAuditTrail implements AuditTrail {
         row.getString("details"));
   }
 
-  private static @Nullable ReportCause cause(ResultSet row) throws SQLException {
+  private static @Nullable AuditEventCause cause(ResultSet row) throws SQLException {
     var json = row.getString("cause");
     return json == null ? null : AuditJson.cause(json);
   }
 
-  private <T> List<T> query(String sql, Sql.RowMapper<T> mapper, Object... parameters) {
+  private <T> List<T> query(String sql, JdbcStatements.RowMapper<T> mapper, Object... parameters) {
     try (var connection = database.getConnection()) {
-      return Sql.query(connection, sql, mapper, parameters);
+      return JdbcStatements.query(connection, sql, mapper, parameters);
     } catch (SQLException failed) {
       throw new AuditUnavailableException(failed);
     }

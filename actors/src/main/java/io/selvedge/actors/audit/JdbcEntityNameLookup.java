@@ -3,7 +3,7 @@
 package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
@@ -18,7 +18,8 @@ record JdbcEntityNameLookup(Connection connection) implements EntityNameResolver
     var sql = "SELECT kind, entity FROM entity_name WHERE name = ?";
     var named = new TreeMap<EntityKind, String>();
     try {
-      Sql.query(connection, sql, row -> Map.entry(row.getString(1), row.getString(2)), name)
+      JdbcStatements.query(
+              connection, sql, row -> Map.entry(row.getString(1), row.getString(2)), name)
           .forEach(each -> named.put(EntityKind.valueOf(each.getKey()), each.getValue()));
     } catch (SQLException failed) {
       throw new AuditUnavailableException(failed);
@@ -30,7 +31,7 @@ record JdbcEntityNameLookup(Connection connection) implements EntityNameResolver
   public Collection<String> allNames() {
     var sql = "SELECT name FROM entity_name WHERE kind <> 'TUNNEL'";
     try {
-      return Sql.query(connection, sql, row -> row.getString(1));
+      return JdbcStatements.query(connection, sql, row -> row.getString(1));
     } catch (SQLException failed) {
       throw new AuditUnavailableException(failed);
     }

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -45,8 +45,8 @@ final class JdbcEntityNameWriter implements AutoCloseable {
   private void name(EntityId entity, String name, long since) throws SQLException {
     var kind = entity.kind().name();
     var id = entity.id();
-    if (Sql.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
-      Sql.bind(insert, kind, name, id, since).executeUpdate();
+    if (JdbcStatements.bind(update, since, id, since, kind, name).executeUpdate() == 0) {
+      JdbcStatements.bind(insert, kind, name, id, since).executeUpdate();
     }
   }
 

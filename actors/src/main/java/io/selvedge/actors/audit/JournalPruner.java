@@ -5,8 +5,8 @@ package io.selvedge.actors.audit;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.persistence.JdbcStatements;
 import io.selvedge.actors.persistence.PersistenceIds;
-import io.selvedge.actors.persistence.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An event is deleted only if the audit tables contain it and a later event, and if it precedes
  * its entity's last two snapshots. Each transaction deletes the oldest events of one entity and
- * stores their effect as an {@link ExpiredEventsCheckpoint}, so pruning can be interrupted at any
+ * stores their effect as an {@link AuditRetentionCheckpoint}, so pruning can be interrupted at any
  * time. Several cloud nodes may prune concurrently. All methods block.
  */
 final class JournalPruner {
@@ -81,7 +81,7 @@ final class JournalPruner {
     try (var connection = database.getConnection()) {
       for (var kind : AuditRetention.EVENT_CLASSES.keySet()) {
         entities.addAll(
-            Sql.query(
+            JdbcStatements.query(
                 connection,
                 sql,
                 row -> PersistenceIds.of(row.getString(1)),
@@ -123,7 +123,7 @@ final class JournalPruner {
     }
   }
 
-  private static boolean isBefore(HistoryEntry entry, Instant cutoff) {
+  private static boolean isBefore(AuditHistoryEntry entry, Instant cutoff) {
     return entry.receivedAt().isBefore(cutoff) && entry.happened().millis() < cutoff.toEpochMilli();
   }
 
@@ -137,14 +137,15 @@ final class JournalPruner {
         "SELECT sequence_number FROM snapshot WHERE persistence_id = ?"
             + " ORDER BY sequence_number DESC LIMIT 1 OFFSET 1";
     var snapshot =
-        Sql.query(connection, sql, row -> row.getLong(1), PersistenceIds.of(entity).id());
+        JdbcStatements.query(
+            connection, sql, row -> row.getLong(1), PersistenceIds.of(entity).id());
     long recorded = new JdbcAuditRecorder(connection).last(entity).sequence();
     return snapshot.isEmpty() ? 0 : Math.min(snapshot.getFirst(), recorded);
   }
 
-  private static List<HistoryEntry> entries(
+  private static List<AuditHistoryEntry> entries(
       Connection connection, EntityId entity, long after, long limit) throws SQLException {
-    return Sql.query(
+    return JdbcStatements.query(
         connection,
         "SELECT * FROM history WHERE kind = ? AND entity = ? AND sequence_number > ?"
             + " AND sequence_number < ? ORDER BY kind, entity, sequence_number LIMIT "
@@ -163,21 +164,22 @@ final class JournalPruner {
   private static boolean delete(
       Connection connection,
       EntityId entity,
-      ExpiredEventsCheckpoint stored,
-      ExpiredEventsCheckpoint next,
+      AuditRetentionCheckpoint stored,
+      AuditRetentionCheckpoint next,
       List<Long> expired)
       throws SQLException {
     var checkpoints = new JdbcAuditCheckpoints(connection);
     connection.setAutoCommit(false);
     try {
       // The table has one row, whose lock serializes the pruners of all cloud nodes.
-      var _ = Sql.query(connection, "SELECT fabric FROM authority FOR UPDATE", _ -> true);
+      var _ =
+          JdbcStatements.query(connection, "SELECT fabric FROM authority FOR UPDATE", _ -> true);
       if (checkpoints.of(entity).sequence() != stored.sequence()) {
         return false;
       }
       deleteEvents(connection, entity, expired);
       for (var part : next.parts().entrySet()) {
-        Sql.update(
+        JdbcStatements.update(
             connection,
             "DELETE FROM audit_fact WHERE kind = ? AND entity = ? AND part = ?"
                 + " AND begins < ? AND ends <= ?",
@@ -207,8 +209,8 @@ final class JournalPruner {
             connection.prepareStatement(
                 "DELETE FROM history WHERE kind = ? AND entity = ?" + " AND sequence_number = ?")) {
       for (long number : numbers) {
-        Sql.bind(events, id, number).addBatch();
-        Sql.bind(history, entity.kind().name(), entity.id(), number).addBatch();
+        JdbcStatements.bind(events, id, number).addBatch();
+        JdbcStatements.bind(history, entity.kind().name(), entity.id(), number).addBatch();
       }
       events.executeBatch();
       history.executeBatch();

@@ -4,7 +4,7 @@ package io.selvedge.actors.audit;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.membership.AkkaClusterComponent;
 import java.sql.SQLException;
@@ -30,12 +30,13 @@ public final class JournalPruningScheduler implements AkkaClusterComponent {
 
   private static final Duration INTERVAL = Duration.ofHours(6);
 
-  private final Journal journal;
+  private final JournalDatabase journal;
   private final AuditRetention retention;
   private final InstantSource clock;
   private volatile Duration delay = SHORT_DELAY;
 
-  public JournalPruningScheduler(Journal journal, AuditRetention retention, InstantSource clock) {
+  public JournalPruningScheduler(
+      JournalDatabase journal, AuditRetention retention, InstantSource clock) {
     this.journal = journal;
     this.retention = retention;
     this.clock = clock;

@@ -19,7 +19,7 @@ import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.actors.site.SiteEntity;
 import io.selvedge.actors.tunnel.TunnelEntity;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
 
@@ -43,7 +43,8 @@ public record EntityFactory(String cluster, Signer signer) {
     return switch (id.kind()) {
       case FABRIC -> new EntityDefinition<>(new FabricEntity(signer), FabricCommand.class);
       case NODE ->
-          new EntityDefinition<>(new NodeEntity(Subject.parse(id.id()), signer), NodeCommand.class);
+          new EntityDefinition<>(
+              new NodeEntity(RecordSubjectId.parse(id.id()), signer), NodeCommand.class);
       case SITE -> new EntityDefinition<>(new SiteEntity(), SiteCommand.class);
       case TUNNEL -> new EntityDefinition<>(new TunnelEntity(), TunnelCommand.class);
       case COMMUNITY ->

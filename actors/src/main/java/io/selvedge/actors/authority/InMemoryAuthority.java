@@ -3,17 +3,17 @@
 package io.selvedge.actors.authority;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Problem;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -88,7 +88,7 @@ public final class InMemoryAuthority {
     return new EntityId(EntityKind.FABRIC, cluster);
   }
 
-  public <R extends QueryResult> R query(EntityId id, EntityQuery<R> query) {
+  public <R extends EntityQueryResult> R query(EntityId id, EntityQuery<R> query) {
     return query.result().cast(host(id).query(query));
   }
 
@@ -139,7 +139,7 @@ public final class InMemoryAuthority {
    * call.
    */
   public SortedSet<Problem> problems() {
-    var drained = Immutable.sortedSet(problems);
+    var drained = ImmutableCopies.sortedSet(problems);
     problems.clear();
     return drained;
   }
@@ -213,7 +213,7 @@ public final class InMemoryAuthority {
 
   /** One running entity, with its state and its in-memory journal. */
   private static final class HostedEntity<C extends EntityCommand, E, S> {
-    private final Entity<C, E, S> entity;
+    private final EventSourcedEntity<C, E, S> entity;
     private final Class<C> commands;
     private final List<E> journal = new ArrayList<>();
     private S state;
@@ -240,7 +240,7 @@ public final class InMemoryAuthority {
       return entity.receipt(state, commands.cast(command));
     }
 
-    QueryResult query(EntityQuery<?> query) {
+    EntityQueryResult query(EntityQuery<?> query) {
       return entity.query(state, query);
     }
 
@@ -249,7 +249,7 @@ public final class InMemoryAuthority {
       return entity.published((E) event);
     }
 
-    EntityDecision<E> handle(EntityCommand command) {
+    EntityCommandResult<E> handle(EntityCommand command) {
       var decision = entity.decide(state, commands.cast(command));
       decision.events().forEach(this::persist);
       return decision;

@@ -10,7 +10,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -62,11 +62,12 @@ public record RebuiltJournal(
       RecordPublicKey authority,
       Collection<SignedRecord> signedRecords) {
     var newest = SignedRecordFilters.newest(signedRecords);
-    var view = View.of(SignedRecordFilters.decoded(newest), root);
+    var view = TrustedFabricView.of(SignedRecordFilters.decoded(newest), root);
     var host =
         new InMemoryAuthority(cluster, new FailingSigner(authority), new SplittableRandom(0));
     var own = newest.stream().filter(record -> record.writer().equals(authority)).toList();
-    IntentCommandRouter.recoveryCommands(new RecordOwnerResolver(cluster), own).forEach(host::send);
+    IntentToCommandsTranslator.recoveryCommands(new RecordOwnerResolver(cluster), own)
+        .forEach(host::send);
     host.settle();
     var directory =
         host.directory()
@@ -83,7 +84,7 @@ public record RebuiltJournal(
         narrow(view, own));
   }
 
-  private static @Nullable String narrow(View view, List<SignedRecord> own) {
+  private static @Nullable String narrow(TrustedFabricView view, List<SignedRecord> own) {
     var scopes = own.stream().map(SignedRecord::scope).collect(Collectors.toSet());
     for (var grant : view.grants().entrySet()) {
       var subscriptions = view.subscriptions(grant.getKey());

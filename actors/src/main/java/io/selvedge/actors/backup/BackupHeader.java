@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.backup;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
 import java.time.Instant;
 import java.util.SortedMap;
@@ -28,6 +28,6 @@ public record BackupHeader(
     SortedMap<String, String> clusterSet) {
 
   public BackupHeader {
-    clusterSet = Immutable.sortedMap(clusterSet);
+    clusterSet = ImmutableCopies.sortedMap(clusterSet);
   }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.actors.backup;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +42,7 @@ public sealed interface BackupRow {
       @Nullable SerializedPayload meta)
       implements BackupRow {
     public Event {
-      tags = Immutable.sortedSet(tags);
+      tags = ImmutableCopies.sortedSet(tags);
     }
   }
 

@@ -24,11 +24,11 @@ import io.selvedge.actors.behavior.EntityMessage.ResendCommands;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.persistence.PersistenceIds;
@@ -72,11 +72,11 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
 
   private final EntityId id;
   private final Class<C> commands;
-  private final Entity<C, E, S> entity;
+  private final EventSourcedEntity<C, E, S> entity;
   private final Callbacks callbacks;
   private final ActorContext<EntityMessage> context;
   private final TimerScheduler<EntityMessage> timers;
-  private final CommandQueue messages;
+  private final EntityCommandQueue messages;
 
   private EntityBehavior(
       EntityId id,
@@ -84,7 +84,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
       Callbacks callbacks,
       ActorContext<EntityMessage> context,
       TimerScheduler<EntityMessage> timers,
-      CommandQueue messages) {
+      EntityCommandQueue messages) {
     super(PersistenceIds.of(id));
     this.id = id;
     this.commands = definition.commands();
@@ -99,7 +99,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
       EntityId id, EntityDefinition<C, E, S> definition, Callbacks callbacks) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
-          var messages = new CommandQueue(context.getSelf());
+          var messages = new EntityCommandQueue(context.getSelf());
           return Behaviors.intercept(
               () -> messages,
               new EntityBehavior<>(id, definition, callbacks, context, timers, messages));
@@ -138,7 +138,8 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
         .onSignal(
             SnapshotCompleted.class,
             (state, stored) ->
-                SnapshotSchedule.deleteObsolete(context.getSystem(), state, stored.metadata()))
+                EntitySnapshotSchedule.deleteObsolete(
+                    context.getSystem(), state, stored.metadata()))
         .build();
   }
 
@@ -149,14 +150,15 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
 
   @Override
   public boolean shouldSnapshot(S state, E event, long sequence) {
-    return sequence % SnapshotSchedule.interval(state) == 0;
+    return sequence % EntitySnapshotSchedule.interval(state) == 0;
   }
 
   /** Lets Akka delete the events of an entity that is not audited, after each snapshot. */
   @Override
   public RetentionCriteria retentionCriteria() {
     return PolicyEntityIds.isUnaudited(id)
-        ? RetentionCriteria.snapshotEvery(SnapshotSchedule.MIN_INTERVAL, SnapshotSchedule.RETAINED)
+        ? RetentionCriteria.snapshotEvery(
+                EntitySnapshotSchedule.MIN_INTERVAL, EntitySnapshotSchedule.RETAINED)
             .withDeleteEventsOnSnapshot()
         : RetentionCriteria.disabled();
   }
@@ -207,7 +209,10 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
   }
 
   private void answer(
-      S after, C command, EntityDecision<E> decision, @Nullable ActorRef<CommandReply> replyTo) {
+      S after,
+      C command,
+      EntityCommandResult<E> decision,
+      @Nullable ActorRef<CommandReply> replyTo) {
     publish(decision.events().stream().flatMap(event -> entity.published(event).stream()).toList());
     var toForward = new ArrayList<CommandEnvelope>();
     if (callbacks.commandSink() == null) {

@@ -6,7 +6,7 @@ import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -23,5 +23,5 @@ public interface EntityClient {
   CompletionStage<CommandReply> send(CommandEnvelope envelope);
 
   /** Sends a read-only query to an entity. */
-  <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query);
+  <R extends EntityQueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query);
 }

@@ -6,9 +6,9 @@ import akka.actor.typed.ActorRef;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.sharding.HmacAuthenticatedMessage;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Problem;
 import io.selvedge.report.ReportAck;
 import java.util.List;
@@ -32,7 +32,7 @@ public sealed interface EntityMessage {
     }
   }
 
-  /** An internal signal to process the next message in the {@link CommandQueue}. */
+  /** An internal signal to process the next message in the {@link EntityCommandQueue}. */
   record ProcessNext() implements EntityMessage {}
 
   /** A timer signal to resend the entity's unanswered commands. */
@@ -64,14 +64,14 @@ public sealed interface EntityMessage {
     CommandReply and(CommandReply next) {
       return new CommandReply(
           decided + next.decided,
-          Immutable.concat(problems, next.problems),
+          ImmutableCopies.concat(problems, next.problems),
           next.outgoing,
           receipt);
     }
   }
 
   /** An entity's reply to a query. */
-  record QueryReply(QueryResult result) implements HmacAuthenticatedMessage {
+  record QueryReply(EntityQueryResult result) implements HmacAuthenticatedMessage {
     public QueryReply {
       Objects.requireNonNull(result, "result");
     }

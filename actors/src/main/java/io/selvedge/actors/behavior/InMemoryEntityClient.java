@@ -8,7 +8,7 @@ import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +62,8 @@ public final class InMemoryEntityClient implements EntityClient {
   }
 
   @Override
-  public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+  public <R extends EntityQueryResult> CompletionStage<R> ask(
+      EntityId entity, EntityQuery<R> query) {
     return CompletableFuture.completedFuture(authority.query(entity, query));
   }
 }

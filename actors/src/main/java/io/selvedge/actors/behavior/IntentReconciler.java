@@ -3,9 +3,9 @@
 package io.selvedge.actors.behavior;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.AckedCommandCache;
-import io.selvedge.actors.authority.IntentCommandRouter;
-import io.selvedge.actors.authority.IntentCommandRouterCache;
+import io.selvedge.actors.authority.AckedDesiredStateCache;
+import io.selvedge.actors.authority.IntentToCommandsTranslator;
+import io.selvedge.actors.authority.IntentTranslationCache;
 import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
@@ -19,14 +19,14 @@ import io.selvedge.actors.fabric.KeyOwnerIndex;
 import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -65,8 +65,8 @@ public final class IntentReconciler {
   private final EntityClient entities;
   private final EntityId cluster;
   private final RandomGenerator random;
-  private final AckedCommandCache acked = new AckedCommandCache();
-  private final IntentCommandRouterCache cache = new IntentCommandRouterCache();
+  private final AckedDesiredStateCache acked = new AckedDesiredStateCache();
+  private final IntentTranslationCache cache = new IntentTranslationCache();
   private final PolicyReconciler policies;
   private FabricInventorySnapshot known = FabricInventorySnapshot.EMPTY;
 
@@ -93,7 +93,7 @@ public final class IntentReconciler {
     public DesiredState {
       keys = PersistentSortedMap.copyOf(keys);
       revoked = PersistentSortedSet.copyOf(revoked);
-      localRoutes = Immutable.sortedSet(localRoutes);
+      localRoutes = ImmutableCopies.sortedSet(localRoutes);
     }
 
     /** Creates a desired state in which no node's keys are revoked. */
@@ -125,7 +125,7 @@ public final class IntentReconciler {
     for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
       eventCount =
           sendAll(
-              IntentCommandRouter.recoveryCommands(slotOwners(records), records),
+              IntentToCommandsTranslator.recoveryCommands(slotOwners(records), records),
               new TreeSet<>(),
               (_, _) -> {});
       if (eventCount > 0) {
@@ -150,7 +150,7 @@ public final class IntentReconciler {
   public SortedSet<Problem> reconcile(DesiredState desired)
       throws NoReplyException, InterruptedException {
     var router =
-        new IntentCommandRouter(desired.intent(), desired.keys(), desired.revoked(), cache);
+        new IntentToCommandsTranslator(desired.intent(), desired.keys(), desired.revoked(), cache);
     var problems = new TreeSet<Problem>();
     int passes = 0;
     int eventCount;
@@ -207,7 +207,7 @@ public final class IntentReconciler {
   public List<SignedRecord> publishedPolicies() throws NoReplyException, InterruptedException {
     var entityIds = new TreeSet<>(List.of(PolicyEntityIds.SNAPSHOT));
     for (var member : directory().members().values()) {
-      entityIds.add(PolicyEntityIds.podsOf(new Subject(cluster.id(), member.uid())));
+      entityIds.add(PolicyEntityIds.podsOf(new RecordSubjectId(cluster.id(), member.uid())));
     }
     return published(entities, entityIds);
   }
@@ -218,7 +218,7 @@ public final class IntentReconciler {
     var directory = directory();
     entityIds.addAll(directory.resources().values());
     for (var member : directory.members().values()) {
-      var node = new Subject(directory.cluster(), member.uid());
+      var node = new RecordSubjectId(directory.cluster(), member.uid());
       entityIds.add(new EntityId(EntityKind.NODE, node.toString()));
     }
     return published(entities, entityIds);
@@ -251,7 +251,7 @@ public final class IntentReconciler {
   }
 
   private int pass(
-      IntentCommandRouter router,
+      IntentToCommandsTranslator router,
       FabricInventorySnapshot directory,
       SortedSet<Cidr> localRoutes,
       SortedSet<Problem> problems)
@@ -284,7 +284,7 @@ public final class IntentReconciler {
    * the changed names are known, and the rest is not read again. It does not matter which cloud
    * node has sent that intent to the Fabric entity.
    */
-  private FabricInventorySnapshot directory(IntentCommandRouter router)
+  private FabricInventorySnapshot directory(IntentToCommandsTranslator router)
       throws NoReplyException, InterruptedException {
     var current = page(FabricInventorySnapshot.PageQuery.VERSION);
     if (current.directlyFollows(known) && router.isCurrentIn(current)) {
@@ -362,7 +362,9 @@ public final class IntentReconciler {
     }
     return new RecordOwnerResolver(
         cluster.id(),
-        key -> Optional.ofNullable(holders.get(key)).map(uid -> new Subject(cluster.id(), uid)));
+        key ->
+            Optional.ofNullable(holders.get(key))
+                .map(uid -> new RecordSubjectId(cluster.id(), uid)));
   }
 
   /**
@@ -423,7 +425,7 @@ public final class IntentReconciler {
     }
     var members = directory().members();
     return intent.nodes().values().stream()
-        .filter(node -> node.roles().contains(Role.EDGE) && !members.containsKey(node.name()))
+        .filter(node -> node.roles().contains(NodeRole.EDGE) && !members.containsKey(node.name()))
         .map(Intent.NodeIntent::name)
         .sorted(Comparator.reverseOrder())
         .limit(excess)

@@ -20,8 +20,8 @@ import io.selvedge.actors.behavior.EntityMessage.QueryRequest;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.entity.EntityQueryResult;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +63,7 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
 
   private final ActorSystem<Message> system;
 
-  public LocalEntityClient(Journal journal, EntityFactory factory) {
+  public LocalEntityClient(JournalDatabase journal, EntityFactory factory) {
     var settings =
         journal
             .settings()
@@ -95,7 +95,8 @@ public final class LocalEntityClient implements EntityClient, AutoCloseable {
   }
 
   @Override
-  public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+  public <R extends EntityQueryResult> CompletionStage<R> ask(
+      EntityId entity, EntityQuery<R> query) {
     return this.<QueryReply>forward(entity, replyTo -> new QueryRequest(query, replyTo))
         .thenApply(reply -> query.result().cast(reply.result()));
   }

@@ -5,7 +5,7 @@ package io.selvedge.actors.behavior;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.IntentReconciler.NoReplyException;
 import io.selvedge.actors.behavior.PolicyEntityWriter.DesiredRecords;
-import io.selvedge.actors.behavior.PolicyPodPartitioner.Group;
+import io.selvedge.actors.behavior.PolicyPodRecordSharder.Group;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.PolicyEntityIds;
@@ -15,14 +15,14 @@ import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.policy.PolicyRecordPacker;
@@ -77,10 +77,10 @@ public final class PolicyReconciler {
   private long epoch;
   private Instant verifiedAt = Instant.EPOCH;
 
-  private final PolicyPodPartitioner groups = new PolicyPodPartitioner();
+  private final PolicyPodRecordSharder groups = new PolicyPodRecordSharder();
 
-  /** The nodes whose pods must be signed again; see {@link PolicyPodPartitioner#takeReturned}. */
-  private final Set<Subject> resigned = new HashSet<>();
+  /** The nodes whose pods must be signed again; see {@link PolicyPodRecordSharder#takeReturned}. */
+  private final Set<RecordSubjectId> resigned = new HashSet<>();
 
   /**
    * The result of one reconciliation.
@@ -216,7 +216,7 @@ public final class PolicyReconciler {
    * kubelet chooses the addresses.
    */
   private static boolean isCloudNode(@Nullable NodeIntent node, PolicyIntent intent) {
-    return node == null ? !intent.listsAllPods() : !node.roles().contains(Role.EDGE);
+    return node == null ? !intent.listsAllPods() : !node.roles().contains(NodeRole.EDGE);
   }
 
   private static DesiredRecords snapshot(
@@ -269,14 +269,15 @@ public final class PolicyReconciler {
     group
         .pods()
         .forEach((node, pods) -> {
-          if (outdated && keys.contains(PolicyPodPartitioner.key(node))) {
+          if (outdated && keys.contains(PolicyPodRecordSharder.key(node))) {
             return;
           }
           // The first part is published last, because it states the number of parts.
           for (var part :
               PolicyRecordPacker.nodePods(pods, message -> problems.add(Problem.error(message)))
                   .reversed()) {
-            records.add(UnsignedRecord.of(new Scope.OfNode(node), part.subject(node), part));
+            records.add(
+                UnsignedRecord.of(new ReplicationScope.OfNode(node), part.subject(node), part));
             if (resigned.contains(node)) {
               again.add(records.getLast().key());
             }

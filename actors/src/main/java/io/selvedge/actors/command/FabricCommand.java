@@ -10,7 +10,7 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.SignedRecord;
@@ -40,7 +40,7 @@ public sealed interface FabricCommand extends EntityCommand {
    *     has none
    * @param removedNodes the names of the removed nodes
    * @param resources the Communities and services that appear for the first time
-   * @param routedCidrs the {@link io.selvedge.actors.fabric.FabricPrefixCandidates} that the
+   * @param routedCidrs the {@link io.selvedge.actors.fabric.FabricCidrCandidates} that the
    *     authority's host already has routes to; used only when the fabric is created
    * @param randomBytes 32 random bytes, from which the fabric CIDR and node uids are generated
    */
@@ -56,10 +56,10 @@ public sealed interface FabricCommand extends EntityCommand {
       Bytes randomBytes)
       implements FabricCommand {
     public ApplyIntent {
-      addedNodes = Immutable.sortedMap(addedNodes);
-      removedNodes = Immutable.sortedSet(removedNodes);
-      resources = Immutable.sortedSet(resources);
-      routedCidrs = Immutable.sortedSet(routedCidrs);
+      addedNodes = ImmutableCopies.sortedMap(addedNodes);
+      removedNodes = ImmutableCopies.sortedSet(removedNodes);
+      resources = ImmutableCopies.sortedSet(resources);
+      routedCidrs = ImmutableCopies.sortedSet(routedCidrs);
     }
 
     /** Describes the command without its random bytes, which must not appear in logs. */
@@ -79,7 +79,7 @@ public sealed interface FabricCommand extends EntityCommand {
   record PruneRemovedServices(IntentVersion version, SortedSet<EntityId> entities)
       implements FabricCommand {
     public PruneRemovedServices {
-      entities = Immutable.sortedSet(entities);
+      entities = ImmutableCopies.sortedSet(entities);
     }
   }
 

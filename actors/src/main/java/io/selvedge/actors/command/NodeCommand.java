@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAddressAllocation;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
@@ -33,7 +33,7 @@ public sealed interface NodeCommand extends EntityCommand {
    * The Fabric entity's acceptance of a node's request for addresses and keys, with the allocated
    * addresses.
    */
-  record ConfirmAllocation(NodeAllocationRequest claim, NodeAllocation allocation)
+  record ConfirmAllocation(NodeAllocationRequest claim, NodeAddressAllocation allocation)
       implements NodeCommand {}
 
   /**
@@ -65,5 +65,5 @@ public sealed interface NodeCommand extends EntityCommand {
    * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the
    * given report.
    */
-  record AckTunnelReports(Subject peer, ReportId upTo) implements NodeCommand {}
+  record AckTunnelReports(RecordSubjectId peer, ReportId upTo) implements NodeCommand {}
 }

@@ -4,10 +4,10 @@ package io.selvedge.actors.command;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent.NodeIntent;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.RecordSubjectId;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -24,14 +24,14 @@ public record NodeSpec(
     long admitted,
     @Nullable NodeKeys keys,
     SortedSet<String> communities,
-    SortedSet<Subject> backbone) {
+    SortedSet<RecordSubjectId> backbone) {
   public NodeSpec {
-    communities = Immutable.sortedSet(communities);
-    backbone = Immutable.sortedSet(backbone);
+    communities = ImmutableCopies.sortedSet(communities);
+    backbone = ImmutableCopies.sortedSet(backbone);
   }
 
   @JsonIgnore
   public boolean isEdge() {
-    return node.roles().contains(Role.EDGE);
+    return node.roles().contains(NodeRole.EDGE);
   }
 }

@@ -4,7 +4,7 @@ package io.selvedge.actors.command;
 
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.List;
 
 /** A command for the Tunnel entity, which journals the history of the tunnel between two nodes. */
@@ -20,7 +20,7 @@ public sealed interface TunnelCommand extends EntityCommand {
    *
    * @param peer the node at the other end of the tunnel
    */
-  record DeliverReports(Subject peer, List<TunnelEvent> reports) implements TunnelCommand {
+  record DeliverReports(RecordSubjectId peer, List<TunnelEvent> reports) implements TunnelCommand {
     public DeliverReports {
       reports = List.copyOf(reports);
       if (reports.isEmpty()) {

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
 
 /** A change of a tunnel, as reported by one of its two nodes and journaled by its Tunnel entity. */
 public sealed interface TunnelEvent {
@@ -17,7 +17,7 @@ public sealed interface TunnelEvent {
    * @param pathKind the path that packets take after the change
    */
   record StageChanged(
-      TunnelStage stage, PathKind pathKind, ReportCause cause, TunnelReportMetadata origin)
+      TunnelStage stage, PathKind pathKind, AuditEventCause cause, TunnelReportMetadata origin)
       implements TunnelEvent {}
 
   /** The health of the tunnel changed. */

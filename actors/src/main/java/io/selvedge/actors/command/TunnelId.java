@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 
 /** Identifies a tunnel by the ids ({@code cluster/uid}) of its two nodes, in ascending order. */
-public record TunnelId(Subject low, Subject high) {
+public record TunnelId(RecordSubjectId low, RecordSubjectId high) {
   /**
    * The separator between the two node ids in a tunnel id. A node id must not contain this
    * character.
@@ -19,7 +19,7 @@ public record TunnelId(Subject low, Subject high) {
     }
   }
 
-  public static TunnelId of(Subject one, Subject other) {
+  public static TunnelId of(RecordSubjectId one, RecordSubjectId other) {
     return one.compareTo(other) < 0 ? new TunnelId(one, other) : new TunnelId(other, one);
   }
 

@@ -4,7 +4,7 @@ package io.selvedge.actors.command;
 
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.time.Instant;
 
 /**
@@ -15,4 +15,8 @@ import java.time.Instant;
  * @param receivedAt the time on the clock of the cloud node that received the report
  */
 public record TunnelReportMetadata(
-    Subject reporter, ReportId report, Instant at, HybridTimestamp hlc, Instant receivedAt) {}
+    RecordSubjectId reporter,
+    ReportId report,
+    Instant at,
+    HybridTimestamp hlc,
+    Instant receivedAt) {}

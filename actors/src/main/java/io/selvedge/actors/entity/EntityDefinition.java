@@ -4,4 +4,4 @@ package io.selvedge.actors.entity;
 
 /** The logic of an entity, together with the class of the commands that it accepts. */
 public record EntityDefinition<C extends EntityCommand, E, S>(
-    Entity<C, E, S> entity, Class<C> commands) {}
+    EventSourcedEntity<C, E, S> entity, Class<C> commands) {}

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-import io.selvedge.model.NodeSelection;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.ServiceRecordSplitter;
 import java.util.Comparator;
 
@@ -30,7 +30,7 @@ public record EntityId(EntityKind kind, String id) implements Comparable<EntityI
    */
   public String problemSubject() {
     return switch (kind) {
-      case COMMUNITY -> "communities/" + NodeSelection.declaredName(id);
+      case COMMUNITY -> "communities/" + CommunityNodeSelector.declaredName(id);
       case SERVICE -> "services/" + ServiceRecordSplitter.serviceOf(id);
       default -> "";
     };

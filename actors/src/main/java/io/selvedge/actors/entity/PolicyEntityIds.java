@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 
 /**
  * The IDs of the entities for network policies. They are stored in journals and must not change.
@@ -23,7 +23,7 @@ public final class PolicyEntityIds {
   private PolicyEntityIds() {}
 
   /** Returns the entity that publishes the pods of a node. */
-  public static EntityId podsOf(Subject node) {
+  public static EntityId podsOf(RecordSubjectId node) {
     return new EntityId(
         EntityKind.POLICY, "pods-" + Math.floorMod(node.uid().hashCode(), POD_GROUPS));
   }

@@ -10,7 +10,7 @@ import java.util.List;
  *
  * @param size the total number of records on all pages
  */
-public record PublishedRecords(List<SignedRecord> records, int size) implements QueryResult {
+public record PublishedRecords(List<SignedRecord> records, int size) implements EntityQueryResult {
   public PublishedRecords {
     records = List.copyOf(records);
   }

@@ -2,21 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.allocation.NodeAddressAllocationTable;
 import io.selvedge.actors.allocation.RecoveredNodeAllocation;
 import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
 import io.selvedge.actors.command.FabricCommand.RecoverLostRecords;
 import io.selvedge.actors.command.FabricCommand.ReportLostRecords;
-import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.EntityDecision;
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResult;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricEvent.AddressAllocated;
 import io.selvedge.actors.fabric.FabricEvent.Created;
 import io.selvedge.actors.fabric.FabricEvent.EpochStarted;
@@ -53,7 +53,8 @@ import org.pcollections.PSortedMap;
  * and keys to nodes. It is the only allocator and runs as a single sharded instance, so two nodes
  * never receive the same resource, even if they request it concurrently.
  */
-public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
+public final class FabricEntity
+    implements EventSourcedEntity<FabricCommand, FabricEvent, FabricState> {
   private final Signer signer;
 
   public FabricEntity(Signer signer) {
@@ -66,13 +67,13 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
   }
 
   @Override
-  public EntityDecision<FabricEvent> decide(FabricState state, FabricCommand command) {
+  public EntityCommandResult<FabricEvent> decide(FabricState state, FabricCommand command) {
     return switch (command) {
       case ApplyIntent applyIntent -> new IntentApplier(signer, applyIntent).decide(state);
       case Allocate allocate ->
           state instanceof Initialized initialized
-              ? new NodeAllocator(initialized, allocate).decide()
-              : EntityDecision.rejected(
+              ? new NodeAddressAllocator(initialized, allocate).decide()
+              : EntityCommandResult.rejected(
                   Problem.error(
                       "cannot allocate addresses for uid %s: the fabric has not been created yet"
                           .formatted(allocate.uid())));
@@ -87,7 +88,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     return switch (state) {
       case Uninitialized _ when event instanceof Created(var cluster, var epoch, var prefix) ->
           new Initialized(
-              cluster, new AllocationTable(prefix), PublishedRecordVersions.EMPTY.inEpoch(epoch));
+              cluster,
+              new NodeAddressAllocationTable(prefix),
+              PublishedRecordVersions.EMPTY.inEpoch(epoch));
       case Uninitialized _ ->
           throw new IllegalArgumentException(
               "corrupt journal: event precedes the creation of the fabric: " + event);
@@ -110,7 +113,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
   }
 
   @Override
-  public QueryResult query(FabricState state, EntityQuery<?> query) {
+  public EntityQueryResult query(FabricState state, EntityQuery<?> query) {
     return switch (query) {
       case FabricInventorySnapshot.PageQuery page ->
           state instanceof Initialized initialized
@@ -120,7 +123,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
           state instanceof Initialized initialized
               ? of.in(initialized)
               : new KeyOwnerIndex(new TreeMap<>());
-      default -> Entity.super.query(state, query);
+      default -> EventSourcedEntity.super.query(state, query);
     };
   }
 
@@ -168,9 +171,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
    * the fabric is recreated from its published settings. If the journal was restored from a backup,
    * only the missing records are added.
    */
-  private EntityDecision<FabricEvent> recoverRecords(
+  private EntityCommandResult<FabricEvent> recoverRecords(
       FabricState state, RecoverLostRecords command) {
-    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    var builder = new EntityCommandResultBuilder<FabricEvent, FabricState>(state, this::evolve);
     for (var record : command.records()) {
       record
           .decode()
@@ -184,7 +187,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
   }
 
   private static void recover(
-      EntityDecisionBuilder<FabricEvent, FabricState> builder,
+      EntityCommandResultBuilder<FabricEvent, FabricState> builder,
       SignedRecord record,
       DecodedRecord decoded) {
     if (builder.state() instanceof Uninitialized
@@ -208,9 +211,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     }
   }
 
-  private EntityDecision<FabricEvent> prune(
+  private EntityCommandResult<FabricEvent> prune(
       FabricState state, FabricCommand.PruneRemovedServices command) {
-    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+    var builder = new EntityCommandResultBuilder<FabricEvent, FabricState>(state, this::evolve);
     if (state instanceof Initialized initialized
         && command
             .version()
@@ -226,10 +229,11 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     return builder.build();
   }
 
-  private EntityDecision<FabricEvent> recoverEntity(FabricState state, ReportLostRecords command) {
-    var builder = new EntityDecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
+  private EntityCommandResult<FabricEvent> recoverEntity(
+      FabricState state, ReportLostRecords command) {
+    var builder = new EntityCommandResultBuilder<FabricEvent, FabricState>(state, this::evolve);
     if (!(state instanceof Initialized initialized)) {
-      return EntityDecision.rejected(
+      return EntityCommandResult.rejected(
           Problem.error(
               ("cannot recover the records of %s yet: the fabric's own records"
                       + " have not been recovered")
@@ -257,7 +261,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
    * that conflicts with the current state.
    */
   private static void restoreAllocation(
-      EntityDecisionBuilder<FabricEvent, FabricState> builder,
+      EntityCommandResultBuilder<FabricEvent, FabricState> builder,
       Initialized initialized,
       RecoveredNodeAllocation lost) {
     var allocations = initialized.allocations();
@@ -278,8 +282,8 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
   }
 
   private static void restoreAllocation(
-      EntityDecisionBuilder<FabricEvent, FabricState> builder,
-      AllocationTable allocations,
+      EntityCommandResultBuilder<FabricEvent, FabricState> builder,
+      NodeAddressAllocationTable allocations,
       String uid,
       IpAddress address) {
     if (!allocations.addresses().containsKey(uid)

@@ -6,7 +6,7 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
@@ -67,7 +67,7 @@ public sealed interface FabricEvent {
   record PodCidrsClaimed(String uid, IntentVersion intentVersion, SortedSet<Cidr> podCidrs)
       implements FabricEvent {
     public PodCidrsClaimed {
-      podCidrs = Immutable.sortedSet(podCidrs);
+      podCidrs = ImmutableCopies.sortedSet(podCidrs);
     }
   }
 

@@ -6,9 +6,9 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.model.PersistentSortedMap;
@@ -43,7 +43,7 @@ public record FabricInventorySnapshot(
     int size,
     SortedMap<String, Member> members,
     SortedMap<String, EntityId> resources)
-    implements QueryResult {
+    implements EntityQueryResult {
   /** The empty directory of a fabric that has not been created. */
   public static final FabricInventorySnapshot EMPTY =
       new FabricInventorySnapshot("", IntentVersion.NONE, "", 0, new TreeMap<>(), new TreeMap<>());

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Published;
 import io.selvedge.actors.fabric.FabricState.Initialized;
 import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
 import java.util.SortedMap;
@@ -31,8 +31,8 @@ final class FabricRecordPublisher {
    * Republishes the fabric settings, but only if they have been published before. Settings are
    * published for the first time only once the complete desired state (intent) has been accepted.
    */
-  static EntityDecisionBuilder<FabricEvent, FabricState> republishSettings(
-      Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
+  static EntityCommandResultBuilder<FabricEvent, FabricState> republishSettings(
+      Signer signer, EntityCommandResultBuilder<FabricEvent, FabricState> builder) {
     return builder.state() instanceof Initialized initialized
             && publishedSettings(initialized) != null
         ? settings(signer, builder)
@@ -44,14 +44,15 @@ final class FabricRecordPublisher {
    * the authority has increased its epoch (the major part of record versions) since they were
    * signed.
    */
-  static EntityDecisionBuilder<FabricEvent, FabricState> settings(
-      Signer signer, EntityDecisionBuilder<FabricEvent, FabricState> builder) {
+  static EntityCommandResultBuilder<FabricEvent, FabricState> settings(
+      Signer signer, EntityCommandResultBuilder<FabricEvent, FabricState> builder) {
     if (!(builder.state() instanceof Initialized state) || state.intent() == null) {
       return builder;
     }
     var subject = subject(state);
     var publication =
-        new RecordBatchBuilder(state.published(), signer, state.cluster(), new Scope.Fabric());
+        new RecordBatchBuilder(
+            state.published(), signer, state.cluster(), new ReplicationScope.Fabric());
     publication.publish(subject, settings(state, state.intent()));
     publication.records().forEach(record -> builder.emit(new Published(record)));
     publication.problems().forEach(builder::warn);
@@ -80,15 +81,15 @@ final class FabricRecordPublisher {
         intent.requirePostQuantum());
   }
 
-  private static SortedMap<Subject, List<IpAddress>> connectors(
+  private static SortedMap<RecordSubjectId, List<IpAddress>> connectors(
       Initialized state, FabricIntent intent) {
-    var connectors = new TreeMap<Subject, List<IpAddress>>();
+    var connectors = new TreeMap<RecordSubjectId, List<IpAddress>>();
     intent
         .connectors()
         .forEach((name, addresses) -> {
           var member = state.members().get(name);
           if (member != null && member.declared()) {
-            connectors.put(new Subject(state.cluster(), member.uid()), addresses);
+            connectors.put(new RecordSubjectId(state.cluster(), member.uid()), addresses);
           }
         });
     return connectors;
@@ -101,7 +102,7 @@ final class FabricRecordPublisher {
         : null;
   }
 
-  private static Subject subject(Initialized state) {
-    return new Subject(state.cluster(), "fabric");
+  private static RecordSubjectId subject(Initialized state) {
+    return new RecordSubjectId(state.cluster(), "fabric");
   }
 }

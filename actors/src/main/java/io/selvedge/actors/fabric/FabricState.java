@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.allocation.NodeAddressAllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Intent.FabricIntent;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
@@ -40,10 +40,11 @@ public sealed interface FabricState {
       @Nullable FabricIntent intent,
       PSortedMap<String, Member> members,
       PSortedMap<String, EntityId> resources,
-      AllocationTable allocations,
+      NodeAddressAllocationTable allocations,
       PublishedRecordVersions published)
       implements FabricState {
-    Initialized(String cluster, AllocationTable allocations, PublishedRecordVersions published) {
+    Initialized(
+        String cluster, NodeAddressAllocationTable allocations, PublishedRecordVersions published) {
       this(cluster, 0, "", null, TreePMap.empty(), TreePMap.empty(), allocations, published);
     }
 
@@ -71,12 +72,12 @@ public sealed interface FabricState {
     }
 
     Initialized without(List<EntityId> entities) {
-      var rest = resources.minusAll(Texts.of(entities));
+      var rest = resources.minusAll(TextFormatting.of(entities));
       return new Initialized(
           cluster, revision, digest, intent, members, rest, allocations, published);
     }
 
-    Initialized with(AllocationTable changed) {
+    Initialized with(NodeAddressAllocationTable changed) {
       return new Initialized(
           cluster, revision, digest, intent, members, resources, changed, published);
     }

@@ -3,8 +3,8 @@
 package io.selvedge.actors.fabric;
 
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
-import io.selvedge.actors.entity.EntityDecision;
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResult;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
 import io.selvedge.actors.fabric.FabricEvent.Created;
 import io.selvedge.actors.fabric.FabricEvent.EpochStarted;
 import io.selvedge.actors.fabric.FabricEvent.IntentAccepted;
@@ -43,9 +43,9 @@ final class IntentApplier {
     this.command = command;
   }
 
-  EntityDecision<FabricEvent> decide(FabricState state) {
+  EntityCommandResult<FabricEvent> decide(FabricState state) {
     var builder =
-        new EntityDecisionBuilder<FabricEvent, FabricState>(
+        new EntityCommandResultBuilder<FabricEvent, FabricState>(
             state, new FabricEntity(signer)::evolve);
     if (state instanceof Uninitialized && !create(builder)) {
       return builder.build();
@@ -64,7 +64,7 @@ final class IntentApplier {
     return builder.build();
   }
 
-  private boolean create(EntityDecisionBuilder<FabricEvent, FabricState> builder) {
+  private boolean create(EntityCommandResultBuilder<FabricEvent, FabricState> builder) {
     var requested = command.fabric().fabricCidr();
     if (requested != null) {
       if (requested.overlapsAny(otherCidrs())) {
@@ -81,7 +81,7 @@ final class IntentApplier {
     var taken = otherCidrs();
     taken.addAll(command.routedCidrs());
     var free =
-        FabricPrefixCandidates.all().stream().filter(prefix -> !prefix.overlapsAny(taken)).toList();
+        FabricCidrCandidates.all().stream().filter(prefix -> !prefix.overlapsAny(taken)).toList();
     if (free.isEmpty()) {
       builder.warn(
           Problem.error(
@@ -133,7 +133,7 @@ final class IntentApplier {
   }
 
   private void applyChanges(
-      EntityDecisionBuilder<FabricEvent, FabricState> builder, Initialized before) {
+      EntityCommandResultBuilder<FabricEvent, FabricState> builder, Initialized before) {
     if (before.published().isStale()) {
       builder.emit(new EpochStarted(before.published().recoveredEpoch() + 1));
     }
@@ -161,7 +161,9 @@ final class IntentApplier {
   }
 
   private List<FabricEvent> admissions(
-      EntityDecisionBuilder<FabricEvent, FabricState> builder, Initialized before, long revision) {
+      EntityCommandResultBuilder<FabricEvent, FabricState> builder,
+      Initialized before,
+      long revision) {
     var taken = new HashSet<String>();
     if (!before.members().keySet().containsAll(command.addedNodes().keySet())) {
       before.members().values().forEach(member -> taken.add(member.uid()));

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.fabric;
 
-import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.allocation.NodeAddressAllocationTable;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.fabric.FabricState.Initialized;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -16,15 +16,15 @@ import java.util.TreeMap;
  * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known
  * node are omitted.
  */
-public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements QueryResult {
+public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements EntityQueryResult {
   public KeyOwnerIndex {
-    uids = Immutable.sortedMap(uids);
+    uids = ImmutableCopies.sortedMap(uids);
   }
 
   /** A query for the nodes that own the given record keys. */
   public record OwnerQuery(SortedSet<RecordPublicKey> keys) implements EntityQuery<KeyOwnerIndex> {
     public OwnerQuery {
-      keys = Immutable.sortedSet(keys);
+      keys = ImmutableCopies.sortedSet(keys);
     }
 
     @Override
@@ -35,8 +35,9 @@ public record KeyOwnerIndex(SortedMap<RecordPublicKey, String> uids) implements 
     KeyOwnerIndex in(Initialized state) {
       var uids = new TreeMap<RecordPublicKey, String>();
       for (var key : keys) {
-        var uid = state.allocations().recordKeys().getOrDefault(key, AllocationTable.NO_OWNER);
-        if (!uid.equals(AllocationTable.NO_OWNER)) {
+        var uid =
+            state.allocations().recordKeys().getOrDefault(key, NodeAddressAllocationTable.NO_OWNER);
+        if (!uid.equals(NodeAddressAllocationTable.NO_OWNER)) {
           uids.put(key, uid);
         }
       }

@@ -5,17 +5,17 @@ package io.selvedge.actors.node;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.EntityDecision;
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResult;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.node.NodeState.Removed;
 import io.selvedge.actors.node.NodeState.RetainedData;
 import io.selvedge.actors.node.NodeState.Unknown;
-import io.selvedge.actors.publication.RecordRecovery;
+import io.selvedge.actors.publication.PostRestoreRecordRecovery;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.report.ReportAck;
@@ -31,14 +31,14 @@ import org.jspecify.annotations.Nullable;
  * membership record) until the node is removed. The entity also journals each of the node's reports
  * exactly once and forwards tunnel reports to the Tunnel entities.
  */
-public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
+public final class NodeEntity implements EventSourcedEntity<NodeCommand, NodeEvent, NodeState> {
   /** The code of the problem that no host has joined as a declared node. */
   public static final String NOT_JOINED = "not-joined";
 
-  private final Subject node;
+  private final RecordSubjectId node;
   private final Signer signer;
 
-  public NodeEntity(Subject node, Signer signer) {
+  public NodeEntity(RecordSubjectId node, Signer signer) {
     this.node = node;
     this.signer = signer;
   }
@@ -57,8 +57,8 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
   }
 
   @Override
-  public EntityDecision<NodeEvent> decide(NodeState state, NodeCommand command) {
-    var builder = new EntityDecisionBuilder<NodeEvent, NodeState>(state, this::evolve);
+  public EntityCommandResult<NodeEvent> decide(NodeState state, NodeCommand command) {
+    var builder = new EntityCommandResultBuilder<NodeEvent, NodeState>(state, this::evolve);
     switch (command) {
       case NodeCommand.SetDesiredState(var version, var spec) -> {
         if (isCurrentVersion(state, version) && !isUnchanged(state, version, spec)) {
@@ -71,20 +71,21 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         }
       }
       case NodeCommand.ConfirmAllocation(var claim, var allocation) -> {
-        if (claim.equals(RequestsToFabricEntity.claim(state))
-            && RequestsToFabricEntity.isPending(state)) {
+        if (claim.equals(NodeAllocationRequester.claim(state))
+            && NodeAllocationRequester.isPending(state)) {
           builder.emit(new NodeEvent.Granted(claim, allocation));
         }
       }
       case NodeCommand.RejectAllocation(var claim, var problem) -> {
-        if (claim.equals(RequestsToFabricEntity.claim(state))
-            && RequestsToFabricEntity.isUnanswered(state)) {
+        if (claim.equals(NodeAllocationRequester.claim(state))
+            && NodeAllocationRequester.isUnanswered(state)) {
           builder.emit(new NodeEvent.Refused(claim, problem.toString()));
         }
         builder.warn(problem);
       }
       case NodeCommand.RecoverLostRecords(var records) ->
-          RecordRecovery.missingRecords(signer.key(), state.retained().published(), records)
+          PostRestoreRecordRecovery.missingRecords(
+                  signer.key(), state.retained().published(), records)
               .forEach(record -> builder.emit(new NodeEvent.Recovered(record)));
       case NodeCommand.OpenReportEpoch(var hello, var receivedAt) ->
           NodeReportHandler.open(builder, hello, receivedAt);
@@ -96,7 +97,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         }
       }
     }
-    new GrantPublisher(node, signer).publish(builder);
+    new NodeGrantPublisher(node, signer).publish(builder);
     var before = Set.copyOf(outstanding(state));
     outstanding(builder.state()).stream()
         .filter(envelope -> !before.contains(envelope))
@@ -113,12 +114,14 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
    * grant may already contain the node's new keys, which must not be revoked.
    */
   private void declare(
-      EntityDecisionBuilder<NodeEvent, NodeState> builder, IntentVersion version, NodeSpec spec) {
+      EntityCommandResultBuilder<NodeEvent, NodeState> builder,
+      IntentVersion version,
+      NodeSpec spec) {
     if (builder.state() instanceof Active declared
         && declared.spec().admitted() < spec.admitted()
         && declared.retained().published().recoveredEpoch() < declared.intentVersion().epoch()) {
       builder.emit(new NodeEvent.Removed(version, null));
-      new GrantPublisher(node, signer).publish(builder);
+      new NodeGrantPublisher(node, signer).publish(builder);
     }
     builder.emit(new NodeEvent.Declared(version, spec));
   }
@@ -159,8 +162,8 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
   @Override
   public List<CommandEnvelope> outstanding(NodeState state) {
     var outgoing = new ArrayList<CommandEnvelope>();
-    RequestsToFabricEntity.request(node, state).ifPresent(outgoing::add);
-    RequestsToFabricEntity.recoveryCommand(node, state).ifPresent(outgoing::add);
+    NodeAllocationRequester.request(node, state).ifPresent(outgoing::add);
+    NodeAllocationRequester.recoveryCommand(node, state).ifPresent(outgoing::add);
     outgoing.addAll(NodeReportHandler.outgoing(node, state));
     return outgoing;
   }

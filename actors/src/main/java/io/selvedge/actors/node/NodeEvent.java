@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.node;
 
-import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAddressAllocation;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -29,7 +29,8 @@ public sealed interface NodeEvent {
       implements NodeEvent {}
 
   /** The Fabric entity granted the node's request for addresses and keys. */
-  record Granted(NodeAllocationRequest claim, NodeAllocation allocation) implements NodeEvent {}
+  record Granted(NodeAllocationRequest claim, NodeAddressAllocation allocation)
+      implements NodeEvent {}
 
   /** The Fabric entity rejected the node's request for addresses and keys. */
   record Refused(NodeAllocationRequest claim, String problem) implements NodeEvent {}
@@ -58,12 +59,12 @@ public sealed interface NodeEvent {
       implements NodeEvent {}
 
   /** The authority received a new report from the node. */
-  record Reported(ReportId id, TimestampedReport timestamped, Instant receivedAt)
+  record Reported(ReportId id, TimestampedAuditReport timestamped, Instant receivedAt)
       implements NodeEvent {}
 
   /**
    * The Tunnel entity for a peer acknowledged that it has journaled this node's reports up to the
    * given report.
    */
-  record TunnelReportsAcked(Subject peer, ReportId upTo) implements NodeEvent {}
+  record TunnelReportsAcked(RecordSubjectId peer, ReportId upTo) implements NodeEvent {}
 }

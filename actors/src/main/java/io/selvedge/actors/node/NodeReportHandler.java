@@ -9,18 +9,18 @@ import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelId;
 import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
 import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Reported;
 import io.selvedge.actors.node.NodeEvent.ReportsLost;
 import io.selvedge.actors.node.NodeState.RetainedData;
+import io.selvedge.model.AuditEventCause;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
@@ -54,8 +54,8 @@ final class NodeReportHandler {
 
   private static final int MAX_EDGE_PEERS = 2_000;
   private static final int MAX_PEERS = 20_000;
-  private static final ReportCause NOT_IN_INVENTORY =
-      ReportCause.of("no longer planned").asPreexisting();
+  private static final AuditEventCause NOT_IN_INVENTORY =
+      AuditEventCause.of("no longer planned").asPreexisting();
 
   /**
    * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence id.
@@ -68,7 +68,9 @@ final class NodeReportHandler {
   private NodeReportHandler() {}
 
   static void open(
-      EntityDecisionBuilder<NodeEvent, NodeState> builder, OpenEpoch hello, Instant receivedAt) {
+      EntityCommandResultBuilder<NodeEvent, NodeState> builder,
+      OpenEpoch hello,
+      Instant receivedAt) {
     var inbox = builder.state().retained().inbox();
     var next = inbox.open(hello);
     if (!next.equals(inbox)) {
@@ -77,7 +79,7 @@ final class NodeReportHandler {
   }
 
   static void accept(
-      EntityDecisionBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
+      EntityCommandResultBuilder<NodeEvent, NodeState> builder, Batch batch, Instant receivedAt) {
     var retained = builder.state().retained();
     var taken = retained.inbox().accept(batch, MAX_UNACKED - retained.unacked().size());
     var missing = taken.missing();
@@ -92,7 +94,7 @@ final class NodeReportHandler {
     }
   }
 
-  static RetainedData reported(Subject node, NodeState state, Reported reported) {
+  static RetainedData reported(RecordSubjectId node, NodeState state, Reported reported) {
     var retained = state.retained();
     var id = reported.id();
     var report = reported.timestamped().report();
@@ -111,7 +113,7 @@ final class NodeReportHandler {
   }
 
   /** Returns the peer of the tunnel that a report is about, or null if it is about no tunnel. */
-  private static @Nullable Subject peerOf(Report report) {
+  private static @Nullable RecordSubjectId peerOf(Report report) {
     return switch (report) {
       case Report.Tunnel tunnel -> tunnel.peer();
       case Report.Health health -> health.peer();
@@ -122,18 +124,18 @@ final class NodeReportHandler {
   private static int maxPeers(NodeState state) {
     return state instanceof NodeState.Active declared
             && Collections.disjoint(
-                declared.spec().node().roles(), List.of(Role.CLOUD, Role.CONNECTOR))
+                declared.spec().node().roles(), List.of(NodeRole.CLOUD, NodeRole.CONNECTOR))
         ? MAX_EDGE_PEERS
         : MAX_PEERS;
   }
 
-  private static TunnelReportMetadata origin(Subject node, Reported reported) {
+  private static TunnelReportMetadata origin(RecordSubjectId node, Reported reported) {
     var timestamped = reported.timestamped();
     return new TunnelReportMetadata(
         node, reported.id(), timestamped.at(), timestamped.hlc(), reported.receivedAt());
   }
 
-  static RetainedData acknowledge(RetainedData retained, Subject peer, ReportId upTo) {
+  static RetainedData acknowledge(RetainedData retained, RecordSubjectId peer, ReportId upTo) {
     var unacked = retained.unacked();
     for (var each : retained.unacked().values()) {
       if (each.id().compareTo(upTo) <= 0 && peer.equals(peerOf(each.timestamped().report()))) {
@@ -143,7 +145,7 @@ final class NodeReportHandler {
     return retained.with(retained.inbox(), unacked).with(retained.peers().acknowledge(peer, upTo));
   }
 
-  static boolean isUnacked(RetainedData retained, Subject peer, ReportId upTo) {
+  static boolean isUnacked(RetainedData retained, RecordSubjectId peer, ReportId upTo) {
     var next = acknowledge(retained, peer, upTo);
     return next.unacked().size() < retained.unacked().size()
         || next.peers().removed().size() < retained.peers().removed().size();
@@ -154,7 +156,7 @@ final class NodeReportHandler {
    * be reordered. Each command contains the oldest reports that fit in a message. The remaining
    * reports are sent after the acknowledgement.
    */
-  static List<CommandEnvelope> outgoing(Subject node, NodeState state) {
+  static List<CommandEnvelope> outgoing(RecordSubjectId node, NodeState state) {
     var outgoing = new ArrayList<CommandEnvelope>();
     unackedByPeer(node, state.retained())
         .forEach((peer, reports) ->
@@ -171,9 +173,9 @@ final class NodeReportHandler {
   }
 
   /** Returns the unacknowledged tunnel reports, grouped by peer and sorted oldest first. */
-  private static Map<Subject, List<TunnelEvent>> unackedByPeer(
-      Subject node, RetainedData retained) {
-    var byPeer = new TreeMap<Subject, List<TunnelEvent>>();
+  private static Map<RecordSubjectId, List<TunnelEvent>> unackedByPeer(
+      RecordSubjectId node, RetainedData retained) {
+    var byPeer = new TreeMap<RecordSubjectId, List<TunnelEvent>>();
     for (var reported : retained.unacked().values()) {
       var report = reported.timestamped().report();
       var origin = origin(node, reported);
@@ -207,7 +209,7 @@ final class NodeReportHandler {
     var cause =
         switch (report) {
           case StageChanged it -> it.cause();
-          case HealthChanged it -> ReportCause.of(it.change().cause());
+          case HealthChanged it -> AuditEventCause.of(it.change().cause());
         };
     return ORIGIN_SIZE
         + MessageChunks.size(origin.reporter().toString(), cause.rule())
@@ -218,7 +220,7 @@ final class NodeReportHandler {
    * Returns whether a reported peer forms a valid tunnel id with this node. A node can report
    * arbitrary data, which must not crash its entity.
    */
-  private static boolean isValidPeer(Subject node, Subject peer) {
+  private static boolean isValidPeer(RecordSubjectId node, RecordSubjectId peer) {
     return !peer.equals(node)
         && peer.toString()
             .chars()

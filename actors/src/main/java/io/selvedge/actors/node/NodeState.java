@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.node;
 
-import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAddressAllocation;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.entity.IntentVersion;
@@ -64,7 +64,7 @@ public sealed interface NodeState {
   record RetainedData(
       PublishedRecordVersions published,
       @Nullable NodeAllocationRequest claim,
-      @Nullable NodeAllocation allocation,
+      @Nullable NodeAddressAllocation allocation,
       @Nullable NodeAllocationRequest refused,
       ReceivedReportTracker inbox,
       PSortedMap<ReportId, NodeEvent.Reported> unacked,
@@ -83,7 +83,7 @@ public sealed interface NodeState {
       return new RetainedData(next, claim, allocation, refused, inbox, unacked, peers);
     }
 
-    RetainedData granted(NodeAllocationRequest answered, NodeAllocation given) {
+    RetainedData granted(NodeAllocationRequest answered, NodeAddressAllocation given) {
       return new RetainedData(published, answered, given, null, inbox, unacked, peers);
     }
 

@@ -4,8 +4,8 @@ package io.selvedge.actors.node;
 
 import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
-import io.selvedge.model.Subject;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
@@ -17,7 +17,8 @@ import org.pcollections.TreePMap;
  *     acknowledge the removal
  */
 public record ReportedTunnelPeers(
-    PSortedMap<Subject, ReportId> current, PSortedMap<Subject, TunnelReportMetadata> removed) {
+    PSortedMap<RecordSubjectId, ReportId> current,
+    PSortedMap<RecordSubjectId, TunnelReportMetadata> removed) {
   static final ReportedTunnelPeers NONE =
       new ReportedTunnelPeers(TreePMap.empty(), TreePMap.empty());
 
@@ -25,7 +26,7 @@ public record ReportedTunnelPeers(
    * Applies a tunnel report. At most {@code maxPeers} peers are tracked, because a node could
    * report an unlimited number of fake peers.
    */
-  ReportedTunnelPeers with(Subject peer, Report report, ReportId id, int maxPeers) {
+  ReportedTunnelPeers with(RecordSubjectId peer, Report report, ReportId id, int maxPeers) {
     if (report instanceof Report.Tunnel tunnel && tunnel.stage() == Report.TunnelStage.REMOVED) {
       return new ReportedTunnelPeers(current.minus(peer), removed);
     }
@@ -48,7 +49,7 @@ public record ReportedTunnelPeers(
     return next;
   }
 
-  ReportedTunnelPeers acknowledge(Subject peer, ReportId upTo) {
+  ReportedTunnelPeers acknowledge(RecordSubjectId peer, ReportId upTo) {
     var end = removed.get(peer);
     return end == null || end.report().compareTo(upTo) > 0
         ? this

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.persistence;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.SortedSet;
 
 /**
@@ -17,7 +17,7 @@ import java.util.SortedSet;
  */
 public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> cloudNodes) {
   public CloudNodeCountCheck {
-    cloudNodes = Immutable.sortedSet(cloudNodes);
+    cloudNodes = ImmutableCopies.sortedSet(cloudNodes);
     if (!cloudNodes.contains(node)) {
       throw new IllegalArgumentException(
           "node " + node + " is not one of the cloud nodes " + cloudNodes);

@@ -99,13 +99,13 @@ public final class JdbcAkkaMemberHeartbeats {
 
   private void heartbeat(Connection connection) throws SQLException {
     var sql = "UPDATE authority_node SET last_member = CURRENT_TIMESTAMP WHERE node = ?";
-    Sql.update(connection, sql, mode.node());
+    JdbcStatements.update(connection, sql, mode.node());
   }
 
   private boolean noOtherMembers(Connection connection) throws SQLException {
     var sql =
         "SELECT count(*) FROM authority_node WHERE node <> ? AND last_member >"
             + " CURRENT_TIMESTAMP - INTERVAL '%d' SECOND".formatted(MEMBER_TIMEOUT_SECONDS);
-    return Sql.query(connection, sql, row -> row.getLong(1), mode.node()).contains(0L);
+    return JdbcStatements.query(connection, sql, row -> row.getLong(1), mode.node()).contains(0L);
   }
 }

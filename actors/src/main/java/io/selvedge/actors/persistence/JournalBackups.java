@@ -47,7 +47,7 @@ public final class JournalBackups {
       if (Files.notExists(file.directory().resolve("journal.mv.db"))) {
         throw noJournal(settings);
       }
-      if (BackupExportSocket.copy(file, request(header), out)) {
+      if (JournalBackupSocketServer.copy(file, request(header), out)) {
         return;
       }
     }
@@ -71,7 +71,7 @@ public final class JournalBackups {
   public static long restore(
       JournalSettings settings, CloudNodeCountCheck mode, BackupRowSource rows)
       throws JournalException, IOException {
-    try (var journal = Journal.open(settings, mode);
+    try (var journal = JournalDatabase.open(settings, mode);
         var connection = journal.reads().getConnection()) {
       connection.setAutoCommit(false);
       requireEmpty(connection, settings);
@@ -114,7 +114,7 @@ public final class JournalBackups {
       throws SQLException, JournalException {
     for (var table : TABLES) {
       var sql = "SELECT count(*) FROM " + table;
-      long count = Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
+      long count = JdbcStatements.query(connection, sql, row -> row.getLong(1)).getFirst();
       if (count > 0) {
         throw new JournalException(
             ("%s: %s is not empty (%d rows in table %s): specify an"

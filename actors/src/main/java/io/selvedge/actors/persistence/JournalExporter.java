@@ -58,7 +58,8 @@ final class JournalExporter implements BackupRowSource {
     var sql = "SELECT * FROM event_journal WHERE ordering > ? ORDER BY ordering LIMIT " + PAGE_SIZE;
     long from = ordering;
     var events =
-        Sql.query(connection, sql, row -> Map.entry(row.getLong("ordering"), event(row)), from);
+        JdbcStatements.query(
+            connection, sql, row -> Map.entry(row.getLong("ordering"), event(row)), from);
     ordering = events.isEmpty() ? from : events.getLast().getKey();
     var tags = tags(from, ordering);
     events.forEach(each -> page.add(tagged(each.getValue(), tags.get(each.getKey()))));
@@ -67,7 +68,8 @@ final class JournalExporter implements BackupRowSource {
   private SortedMap<Long, SortedSet<String>> tags(long after, long to) throws SQLException {
     var tags = new TreeMap<Long, SortedSet<String>>();
     var sql = "SELECT event_id, tag FROM event_tag WHERE event_id > ? AND event_id <= ?";
-    Sql.query(connection, sql, row -> Map.entry(row.getLong(1), row.getString(2)), after, to)
+    JdbcStatements.query(
+            connection, sql, row -> Map.entry(row.getLong(1), row.getString(2)), after, to)
         .forEach(
             tag -> tags.computeIfAbsent(tag.getKey(), _ -> new TreeSet<>()).add(tag.getValue()));
     return tags;
@@ -80,7 +82,7 @@ final class JournalExporter implements BackupRowSource {
             + " s.persistence_id) ORDER BY persistence_id LIMIT "
             + PAGE_SIZE;
     var after = entity == null ? "" : entity;
-    var snapshots = Sql.query(connection, sql, JournalExporter::snapshot, after);
+    var snapshots = JdbcStatements.query(connection, sql, JournalExporter::snapshot, after);
     page.addAll(snapshots);
     entity = snapshots.isEmpty() ? after : snapshots.getLast().entity();
   }

@@ -64,7 +64,7 @@ final class JournalImporter implements AutoCloseable {
   private void put(BackupRow row) throws SQLException {
     switch (row) {
       case Event put -> {
-        Sql.bind(
+        JdbcStatements.bind(
             event,
             ++ordering,
             put.entity(),
@@ -77,11 +77,11 @@ final class JournalImporter implements AutoCloseable {
         set(event, 11, put.meta());
         event.addBatch();
         for (var each : put.tags()) {
-          Sql.bind(tag, ordering, each).addBatch();
+          JdbcStatements.bind(tag, ordering, each).addBatch();
         }
       }
       case Snapshot put -> {
-        Sql.bind(snapshot, put.entity(), put.number(), put.writtenAt());
+        JdbcStatements.bind(snapshot, put.entity(), put.number(), put.writtenAt());
         set(snapshot, 4, put.content());
         set(snapshot, 7, put.meta());
         snapshot.addBatch();

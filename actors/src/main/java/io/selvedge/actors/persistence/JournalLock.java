@@ -79,7 +79,7 @@ final class JournalLock implements AutoCloseable {
     }
     var function = mode.isAlone() ? "pg_try_advisory_lock" : "pg_try_advisory_lock_shared";
     var sql = "SELECT " + function + "(?)";
-    if (!Sql.query(connection, sql, row -> row.getBoolean(1), LOCK_ID).contains(true)) {
+    if (!JdbcStatements.query(connection, sql, row -> row.getBoolean(1), LOCK_ID).contains(true)) {
       throw lockConflict(dataSource, mode);
     }
   }
@@ -87,7 +87,9 @@ final class JournalLock implements AutoCloseable {
   private JournalException lockConflict(JournalDataSource dataSource, CloudNodeCountCheck mode)
       throws SQLException {
     var sql = "SELECT node FROM authority_node WHERE alone = ? AND node <> ? ORDER BY node";
-    var holders = Sql.query(connection, sql, row -> row.getString(1), !mode.isAlone(), mode.node());
+    var holders =
+        JdbcStatements.query(
+            connection, sql, row -> row.getString(1), !mode.isAlone(), mode.node());
     var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
     return new JournalException(
         (mode.isAlone()
@@ -102,12 +104,12 @@ final class JournalLock implements AutoCloseable {
 
   private void requireFabric(JournalDataSource dataSource, CloudNodeCountCheck mode)
       throws SQLException, JournalException {
-    Sql.update(
+    JdbcStatements.update(
         connection,
         "INSERT INTO authority (fabric) SELECT ? WHERE NOT EXISTS (SELECT 1 FROM authority)",
         mode.fabric());
     var sql = "SELECT fabric FROM authority";
-    var owner = Sql.query(connection, sql, row -> row.getString(1)).getFirst();
+    var owner = JdbcStatements.query(connection, sql, row -> row.getString(1)).getFirst();
     if (!owner.equals(mode.fabric())) {
       throw new JournalException(
           "%s: %s belongs to fabric '%s', not to '%s': use a separate database for each fabric"
@@ -116,8 +118,9 @@ final class JournalLock implements AutoCloseable {
   }
 
   private void registerNode(CloudNodeCountCheck mode) throws SQLException {
-    Sql.update(connection, "DELETE FROM authority_node WHERE node = ?", mode.node());
+    JdbcStatements.update(connection, "DELETE FROM authority_node WHERE node = ?", mode.node());
     var sql = "INSERT INTO authority_node (node, alone, opened_at) VALUES (?, ?, ?)";
-    Sql.update(connection, sql, mode.node(), mode.isAlone(), Timestamp.from(Instant.now()));
+    JdbcStatements.update(
+        connection, sql, mode.node(), mode.isAlone(), Timestamp.from(Instant.now()));
   }
 }

@@ -61,7 +61,7 @@ public final class PersistenceIds {
    * determines which of the parallel audit projections reads the events.
    */
   public static String tag(EntityId entity) {
-    return ProjectionSlice.of(of(entity)).tag(kind(taggedAs(entity.kind())));
+    return AkkaProjectionPartition.of(of(entity)).tag(kind(taggedAs(entity.kind())));
   }
 
   /** Returns the {@link #tag} of an entity's events, or nothing if they are not audited. */

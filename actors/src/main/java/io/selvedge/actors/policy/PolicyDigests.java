@@ -3,10 +3,10 @@
 package io.selvedge.actors.policy;
 
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.MessageChunks;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -18,9 +18,9 @@ import java.util.TreeMap;
  * @param digests the digests by key; the digest of a record that must be signed again is empty
  */
 public record PolicyDigests(long revision, int size, SortedMap<String, Bytes> digests)
-    implements QueryResult {
+    implements EntityQueryResult {
   public PolicyDigests {
-    digests = Immutable.sortedMap(digests);
+    digests = ImmutableCopies.sortedMap(digests);
   }
 
   /**

@@ -3,12 +3,12 @@
 package io.selvedge.actors.policy;
 
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.EntityDecision;
-import io.selvedge.actors.entity.EntityDecisionBuilder;
+import io.selvedge.actors.entity.EntityCommandResult;
+import io.selvedge.actors.entity.EntityCommandResultBuilder;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyAdded;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyChanged;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyDeleted;
@@ -16,8 +16,8 @@ import io.selvedge.actors.policy.PolicyEntityEvent.Published;
 import io.selvedge.actors.policy.PolicyEntityEvent.Recovered;
 import io.selvedge.actors.policy.PolicyEntityEvent.Staged;
 import io.selvedge.actors.policy.PolicyEntityEvent.Withdrawn;
+import io.selvedge.actors.publication.PostRestoreRecordRecovery;
 import io.selvedge.actors.publication.PublishedRecordVersions;
-import io.selvedge.actors.publication.RecordRecovery;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
@@ -44,7 +44,7 @@ import java.util.Optional;
  * them.
  */
 public final class PolicyEntity
-    implements Entity<PolicyCommand, PolicyEntityEvent, PolicyEntityState> {
+    implements EventSourcedEntity<PolicyCommand, PolicyEntityEvent, PolicyEntityState> {
   /** The title under which the switch is audited, like a policy that exists while it is on. */
   public static final String ENFORCEMENT = "enforcement";
 
@@ -64,9 +64,10 @@ public final class PolicyEntity
   }
 
   @Override
-  public EntityDecision<PolicyEntityEvent> decide(PolicyEntityState state, PolicyCommand command) {
+  public EntityCommandResult<PolicyEntityEvent> decide(
+      PolicyEntityState state, PolicyCommand command) {
     var builder =
-        new EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState>(state, this::evolve);
+        new EntityCommandResultBuilder<PolicyEntityEvent, PolicyEntityState>(state, this::evolve);
     switch (command) {
       case PolicyCommand.StageRecords(var revision, var records) -> {
         var missing =
@@ -81,7 +82,8 @@ public final class PolicyEntity
       case PolicyCommand.JournalPolicyChanges(var entries) ->
           entries.forEach(entry -> audit(builder, entry.title(), entry.digest()));
       case PolicyCommand.DetectLostRecords(var records) ->
-          RecordRecovery.missingRecords(signer.key(), state.published(), records).stream()
+          PostRestoreRecordRecovery.missingRecords(signer.key(), state.published(), records)
+              .stream()
               .filter(record -> isLost(state.published(), record))
               .forEach(record -> builder.emit(new Recovered(record)));
     }
@@ -96,7 +98,7 @@ public final class PolicyEntity
   }
 
   private void commit(
-      EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
+      EntityCommandResultBuilder<PolicyEntityEvent, PolicyEntityState> builder,
       PolicyCommand.Commit commit) {
     var state = builder.state();
     var published = state.published();
@@ -154,7 +156,7 @@ public final class PolicyEntity
   }
 
   private static void audit(
-      EntityDecisionBuilder<PolicyEntityEvent, PolicyEntityState> builder,
+      EntityCommandResultBuilder<PolicyEntityEvent, PolicyEntityState> builder,
       String title,
       Bytes digest) {
     var known = builder.state().digests().getOrDefault(title, Bytes.EMPTY);
@@ -200,7 +202,8 @@ public final class PolicyEntity
 
   @Override
   public List<CommandEnvelope> outstanding(PolicyEntityState state) {
-    return RecordRecovery.recoveryCommand(cluster, id, state.published()).stream().toList();
+    return PostRestoreRecordRecovery.recoveryCommand(cluster, id, state.published()).stream()
+        .toList();
   }
 
   @Override
@@ -209,10 +212,10 @@ public final class PolicyEntity
   }
 
   @Override
-  public QueryResult query(PolicyEntityState state, EntityQuery<?> query) {
+  public EntityQueryResult query(PolicyEntityState state, EntityQuery<?> query) {
     return query instanceof PolicyDigests.PageQuery page
         ? page.of(state)
-        : Entity.super.query(state, query);
+        : EventSourcedEntity.super.query(state, query);
   }
 
   @Override

@@ -6,9 +6,9 @@ import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.RecordCodec;
 import java.nio.charset.StandardCharsets;
@@ -20,8 +20,10 @@ import java.nio.charset.StandardCharsets;
  * @param payload the encoded payload
  * @param digest identifies the record and its content; a record is signed again if it changes
  */
-public record UnsignedRecord(Scope scope, int type, Subject subject, Bytes payload, Bytes digest) {
-  public static UnsignedRecord of(Scope scope, Subject subject, Payload payload) {
+public record UnsignedRecord(
+    ReplicationScope scope, int type, RecordSubjectId subject, Bytes payload, Bytes digest) {
+  public static UnsignedRecord of(
+      ReplicationScope scope, RecordSubjectId subject, Payload payload) {
     var encoded = RecordCodec.payload(payload);
     var digest = Digests.sha256();
     digest.update(

@@ -7,12 +7,12 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import java.util.Collection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +99,7 @@ public record PublishedRecordVersions(
     return new PublishedRecordVersions(epoch, sequence, recoveredEpoch, records.minusAll(keys));
   }
 
-  public @Nullable SignedRecord record(RecordType type, Subject subject) {
+  public @Nullable SignedRecord record(RecordType type, RecordSubjectId subject) {
     return records.get(key(type, subject));
   }
 
@@ -107,7 +107,7 @@ public record PublishedRecordVersions(
    * Returns the payload of the latest published record with the given type and subject, or null if
    * there is no such record. The record may date from before a journal restore.
    */
-  public @Nullable Payload payload(RecordType type, Subject subject) {
+  public @Nullable Payload payload(RecordType type, RecordSubjectId subject) {
     return Optional.ofNullable(record(type, subject))
         .flatMap(SignedRecord::decode)
         .map(DecodedRecord::payload)
@@ -120,10 +120,10 @@ public record PublishedRecordVersions(
    * a roster that fits in a single record.
    */
   public boolean isLive(SignedRecord record) {
-    var roster = new Subject(record.subject().cluster(), RecordBatchBuilder.ROSTER);
+    var roster = new RecordSubjectId(record.subject().cluster(), RecordBatchBuilder.ROSTER);
     return !(payload(RecordType.ROSTER, roster) instanceof Roster current)
         || record.header().publication() > current.publication()
-        || current.live().contains(LiveRecordRosters.hash(record.type(), record.subject()));
+        || current.live().contains(LiveRecordListsByWriter.hash(record.type(), record.subject()));
   }
 
   /** Returns whether this entity has published a revocation of the given key. */
@@ -138,7 +138,7 @@ public record PublishedRecordVersions(
    * Returns the number of the latest batch of records that this entity published in a replication
    * scope, or 0 if it has published nothing there.
    */
-  long publication(Scope scope) {
+  long publication(ReplicationScope scope) {
     long highest = 0;
     for (var record : records.values()) {
       if (record.scope().equals(scope)) {
@@ -162,7 +162,7 @@ public record PublishedRecordVersions(
     return key(record.type(), record.subject());
   }
 
-  public static String key(RecordType type, Subject subject) {
+  public static String key(RecordType type, RecordSubjectId subject) {
     return type + " " + subject;
   }
 }

@@ -8,13 +8,13 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -39,7 +39,7 @@ public final class RecordBatchBuilder {
 
   private final Signer signer;
   private final String cluster;
-  private final @Nullable Scope scope;
+  private final @Nullable ReplicationScope scope;
   private final List<SignedRecord> records = new ArrayList<>();
   private final List<Problem> problems = new ArrayList<>();
   private final SortedSet<Bytes> live = new TreeSet<>();
@@ -52,7 +52,10 @@ public final class RecordBatchBuilder {
    * @param scope the entity's own scope, or null if the entity publishes only in shared scopes
    */
   public RecordBatchBuilder(
-      PublishedRecordVersions published, Signer signer, String cluster, @Nullable Scope scope) {
+      PublishedRecordVersions published,
+      Signer signer,
+      String cluster,
+      @Nullable ReplicationScope scope) {
     this.published = published;
     this.signer = signer;
     this.cluster = cluster;
@@ -63,10 +66,10 @@ public final class RecordBatchBuilder {
    * Publishes a record in the entity's own replication scope, and adds it to the scope's list of
    * live records (the roster).
    */
-  public void publish(Subject subject, Payload payload) {
+  public void publish(RecordSubjectId subject, Payload payload) {
     publishUnlisted(subject, payload);
     if (published.record(payload.type(), subject) != null) {
-      live.add(LiveRecordRosters.hash(payload.type(), subject));
+      live.add(LiveRecordListsByWriter.hash(payload.type(), subject));
     }
   }
 
@@ -74,7 +77,7 @@ public final class RecordBatchBuilder {
    * Publishes a record but omits it from the list of live records (the roster), so that nodes treat
    * it as deleted. This is used to send a final, empty version of a deleted record.
    */
-  public void publishUnlisted(Subject subject, Payload payload) {
+  public void publishUnlisted(RecordSubjectId subject, Payload payload) {
     var own = Objects.requireNonNull(scope, "the entity has no scope of its own");
     if (!isPublished(subject, payload)) {
       if (publicationNumber == 0) {
@@ -88,7 +91,7 @@ public final class RecordBatchBuilder {
    * Publishes a record in a scope that several entities share. Such a scope has no roster, so the
    * record remains there until a newer version replaces it.
    */
-  public void publishShared(Scope target, Subject subject, Payload payload) {
+  public void publishShared(ReplicationScope target, RecordSubjectId subject, Payload payload) {
     if (!isPublished(subject, payload)) {
       sign(target, subject, 0, payload);
     }
@@ -100,8 +103,8 @@ public final class RecordBatchBuilder {
    */
   public void revoke(Revocation revocation) {
     if (!published.isRevoked(revocation.revoked())) {
-      var subject = new Subject(cluster, KEY_PREFIX + revocation.revoked().hex());
-      sign(new Scope.Fabric(), subject, 0, revocation);
+      var subject = new RecordSubjectId(cluster, KEY_PREFIX + revocation.revoked().hex());
+      sign(new ReplicationScope.Fabric(), subject, 0, revocation);
     }
   }
 
@@ -128,7 +131,7 @@ public final class RecordBatchBuilder {
     return List.copyOf(problems);
   }
 
-  private void publishRoster(Scope own) {
+  private void publishRoster(ReplicationScope own) {
     long number = published.publication(own);
     if (number == 0) {
       return;
@@ -179,11 +182,11 @@ public final class RecordBatchBuilder {
     return slices;
   }
 
-  private Subject roster(int slice) {
-    return new Subject(cluster, slice == 0 ? ROSTER : ROSTER + ":" + slice);
+  private RecordSubjectId roster(int slice) {
+    return new RecordSubjectId(cluster, slice == 0 ? ROSTER : ROSTER + ":" + slice);
   }
 
-  private boolean isPublished(Subject subject, Payload payload) {
+  private boolean isPublished(RecordSubjectId subject, Payload payload) {
     return isCurrent(published.record(payload.type(), subject))
         && payload.equals(published.payload(payload.type(), subject));
   }
@@ -192,7 +195,8 @@ public final class RecordBatchBuilder {
     return record != null && record.version().epoch() == published.epoch();
   }
 
-  private void sign(Scope target, Subject subject, long publication, Payload payload) {
+  private void sign(
+      ReplicationScope target, RecordSubjectId subject, long publication, Payload payload) {
     if (published.isStale()) {
       return;
     }

@@ -9,11 +9,11 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
-import io.selvedge.model.Subject;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
@@ -33,14 +33,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordOwnerResolver {
   private final String cluster;
-  private final Function<RecordPublicKey, Optional<Subject>> holders;
+  private final Function<RecordPublicKey, Optional<RecordSubjectId>> holders;
 
   /**
    * Creates a mapping that assigns each revocation to the node that owned the revoked key.
    *
    * @param holders returns the node that a key was ever granted to, if any
    */
-  public RecordOwnerResolver(String cluster, Function<RecordPublicKey, Optional<Subject>> holders) {
+  public RecordOwnerResolver(
+      String cluster, Function<RecordPublicKey, Optional<RecordSubjectId>> holders) {
     this.cluster = cluster;
     this.holders = holders;
   }
@@ -63,11 +64,11 @@ public final class RecordOwnerResolver {
    * Returns the subject under which a cluster publishes an admission, its membership or its
    * profile.
    */
-  public static Subject membershipSubject(String cluster, Payload payload) {
+  public static RecordSubjectId membershipSubject(String cluster, Payload payload) {
     return switch (payload) {
       case ClusterSetAdmission admission -> ClusterSetAdmission.subject(cluster, admission.name());
       case MemberClusterProfile _ -> MemberClusterProfile.subject(cluster);
-      default -> new Subject(cluster, "membership");
+      default -> new RecordSubjectId(cluster, "membership");
     };
   }
 
@@ -76,7 +77,7 @@ public final class RecordOwnerResolver {
    * admission of another cluster has that cluster's name as its ID. The records about this cluster
    * have IDs such as {@code beijing/profile}, because its name identifies the Fabric.
    */
-  private static @Nullable String membershipOf(RecordType type, Subject subject) {
+  private static @Nullable String membershipOf(RecordType type, RecordSubjectId subject) {
     if (type.equals(RecordType.CLUSTER_ADMISSION)) {
       var admitted = subject.uid().substring(subject.uid().indexOf(':') + 1);
       return admitted.equals(subject.cluster()) ? admitted + "/admission" : admitted;
@@ -86,29 +87,32 @@ public final class RecordOwnerResolver {
         : null;
   }
 
-  public EntityId of(RecordSlot slot) {
+  public EntityId of(RecordSlotKey slot) {
     var membership = membershipOf(slot.type(), slot.subject());
     if (membership != null) {
       return new EntityId(EntityKind.MEMBERSHIP, membership);
     }
     if (slot.type().isPolicy()) {
-      return slot.scope() instanceof Scope.OfNode(var node)
+      return slot.scope() instanceof ReplicationScope.OfNode(var node)
           ? PolicyEntityIds.podsOf(node)
           : PolicyEntityIds.SNAPSHOT;
     }
     return switch (slot.scope()) {
-      case Scope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
-      case Scope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
-      case Scope.OfService(var name) ->
+      case ReplicationScope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
+      case ReplicationScope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
+      case ReplicationScope.OfService(var name) ->
           new EntityId(
               EntityKind.SERVICE,
               Objects.requireNonNullElse(ServiceRecordSplitter.of(slot.subject()), name));
-      case Scope.Fabric() ->
+      case ReplicationScope.Fabric() ->
           revoked(slot)
               .flatMap(holders)
               .map(node -> new EntityId(EntityKind.NODE, node.toString()))
               .orElse(new EntityId(EntityKind.FABRIC, cluster));
-      case Scope.Site _, Scope.ClusterSet _, Scope.OfMemberCluster _, Scope.OfExports _ ->
+      case ReplicationScope.Site _,
+          ReplicationScope.ClusterSet _,
+          ReplicationScope.OfMemberCluster _,
+          ReplicationScope.OfExports _ ->
           new EntityId(EntityKind.FABRIC, cluster);
     };
   }
@@ -117,7 +121,7 @@ public final class RecordOwnerResolver {
    * Returns the revoked key if the given record identity (slot) belongs to a key revocation, and
    * otherwise empty.
    */
-  public static Optional<RecordPublicKey> revoked(RecordSlot slot) {
+  public static Optional<RecordPublicKey> revoked(RecordSlotKey slot) {
     String uid = slot.subject().uid();
     return slot.type().equals(RecordType.REVOCATION)
             && uid.startsWith(RecordBatchBuilder.KEY_PREFIX)

@@ -9,7 +9,7 @@ import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 
@@ -18,7 +18,7 @@ import io.selvedge.replication.record.Signer;
  * is never deleted: a new version states that the membership has ended, so that an old version
  * cannot be replayed.
  */
-public final class ClusterSetRecordEntity extends ResourceEntity {
+public final class ClusterSetRecordEntity extends AbstractResourceEntity {
   public ClusterSetRecordEntity(String cluster, String name, Signer signer) {
     super(EntityKind.MEMBERSHIP, cluster, name, signer);
   }
@@ -52,11 +52,11 @@ public final class ClusterSetRecordEntity extends ResourceEntity {
         && next.precedes(admission);
   }
 
-  private Scope scope(Payload payload) {
+  private ReplicationScope scope(Payload payload) {
     return switch (payload) {
-      case ClusterSetAdmission _ -> new Scope.ClusterSet();
-      case MemberClusterProfile _ -> new Scope.OfMemberCluster(cluster);
-      default -> new Scope.Fabric();
+      case ClusterSetAdmission _ -> new ReplicationScope.ClusterSet();
+      case MemberClusterProfile _ -> new ReplicationScope.OfMemberCluster(cluster);
+      default -> new ReplicationScope.Fabric();
     };
   }
 

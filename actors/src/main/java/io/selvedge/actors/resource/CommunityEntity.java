@@ -5,9 +5,9 @@ package io.selvedge.actors.resource;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.TreeSet;
@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * The entity of one Community. It publishes the members of the Community, which are the nodes that
  * may communicate with each other.
  */
-public final class CommunityEntity extends ResourceEntity {
+public final class CommunityEntity extends AbstractResourceEntity {
   /** Keeps a record at a few datagram fragments. A larger Community has several records. */
   static final int MEMBERS_PER_RECORD = 100;
 
@@ -26,14 +26,14 @@ public final class CommunityEntity extends ResourceEntity {
 
   @Override
   RecordBatchBuilder publication(ResourceState state) {
-    var scope = new Scope.OfCommunity(name);
+    var scope = new ReplicationScope.OfCommunity(name);
     var publication = new RecordBatchBuilder(state.published(), signer, cluster, scope);
-    var members = new TreeSet<Subject>();
+    var members = new TreeSet<RecordSubjectId>();
     if (state instanceof ResourceState.Active(_, Community desired, _)) {
       members.addAll(desired.members());
     }
     // A member never moves to another record, because nodes could receive its removal first.
-    var parts = new ArrayList<TreeSet<Subject>>();
+    var parts = new ArrayList<TreeSet<RecordSubjectId>>();
     while (state.published().payload(RecordType.COMMUNITY, subject(parts.size()))
         instanceof Community part) {
       parts.add(new TreeSet<>(part.members().stream().filter(members::remove).toList()));
@@ -47,7 +47,7 @@ public final class CommunityEntity extends ResourceEntity {
       return publication;
     }
     for (int i = 0; i == 0 || i < parts.size() || !members.isEmpty(); i++) {
-      var part = i < parts.size() ? parts.get(i) : new TreeSet<Subject>();
+      var part = i < parts.size() ? parts.get(i) : new TreeSet<RecordSubjectId>();
       while (part.size() < MEMBERS_PER_RECORD && !members.isEmpty()) {
         part.add(members.removeFirst());
       }
@@ -56,8 +56,9 @@ public final class CommunityEntity extends ResourceEntity {
     return publication;
   }
 
-  private Subject subject(int part) {
-    return new Subject(cluster, new Scope.OfCommunity(name) + (part == 0 ? "" : ":" + part));
+  private RecordSubjectId subject(int part) {
+    return new RecordSubjectId(
+        cluster, new ReplicationScope.OfCommunity(name) + (part == 0 ? "" : ":" + part));
   }
 
   @Override

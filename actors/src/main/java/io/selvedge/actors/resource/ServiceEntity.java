@@ -5,7 +5,7 @@ package io.selvedge.actors.resource;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.Signer;
@@ -18,7 +18,7 @@ import io.selvedge.replication.record.Signer;
  * of live records, so its records cannot be deleted. A removed Service is instead represented by an
  * empty record, which remains in the shard.
  */
-public final class ServiceEntity extends ResourceEntity {
+public final class ServiceEntity extends AbstractResourceEntity {
   public ServiceEntity(String cluster, String name, Signer signer) {
     super(EntityKind.SERVICE, cluster, name, signer);
   }
@@ -28,11 +28,13 @@ public final class ServiceEntity extends ResourceEntity {
     var publication = new RecordBatchBuilder(state.published(), signer, cluster, null);
     var subject = ServiceRecordSplitter.subject(cluster, name);
     if (state instanceof ResourceState.Active desired) {
-      publication.publishShared(Scope.OfService.of(name), subject, desired.payload());
+      publication.publishShared(ReplicationScope.OfService.of(name), subject, desired.payload());
     } else if (state.published().payload(RecordType.SERVICE_SPEC, subject)
         instanceof ServiceSpec last) {
       publication.publishShared(
-          Scope.OfService.of(name), subject, ServiceSpec.tombstone(last.namespace(), last.name()));
+          ReplicationScope.OfService.of(name),
+          subject,
+          ServiceSpec.tombstone(last.namespace(), last.name()));
     }
     return publication;
   }

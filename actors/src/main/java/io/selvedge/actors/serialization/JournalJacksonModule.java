@@ -23,8 +23,8 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
@@ -42,14 +42,14 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.report.ReportAck;
 import java.io.IOException;
@@ -126,10 +126,10 @@ public final class JournalJacksonModule extends SimpleModule {
     text(IpAddress.class, IpAddress::parse);
     text(RecordPublicKey.class, RecordPublicKey::ofHex);
     text(IkeKey.class, IkeKey::ofHex);
-    text(Scope.class, Scope::parse);
-    text(Subject.class, Subject::parse);
+    text(ReplicationScope.class, ReplicationScope::parse);
+    text(RecordSubjectId.class, RecordSubjectId::parse);
     text(RecordVersion.class, JournalJacksonModule::version);
-    text(Role.class, name -> Role.valueOf(name.toUpperCase(Locale.ROOT)));
+    text(NodeRole.class, name -> NodeRole.valueOf(name.toUpperCase(Locale.ROOT)));
     text(ReportId.class, ReportId::parse);
     text(HybridTimestamp.class, HybridTimestamp::parse);
     addSerializer(new RecordSerializer());
@@ -150,7 +150,7 @@ public final class JournalJacksonModule extends SimpleModule {
     super.setupModule(context);
     context.addDeserializers(new SortedMapDeserializers());
     context.setMixInAnnotations(ServiceSpec.PodAttributes.class, PodAttributesMixin.class);
-    for (var type : List.of(EntityCommand.class, EntityQuery.class, QueryResult.class)) {
+    for (var type : List.of(EntityCommand.class, EntityQuery.class, EntityQueryResult.class)) {
       context.setMixInAnnotations(type, TypeNameMixin.class);
     }
     for (var type : POLYMORPHIC_TYPES) {

@@ -13,7 +13,7 @@ import akka.cluster.typed.Cluster;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.persistence.JdbcAkkaMemberHeartbeats;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Bytes;
@@ -35,7 +35,7 @@ public final class AuthoritySharding implements AkkaClusterComponent {
    */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  private final Journal journal;
+  private final JournalDatabase journal;
   private final List<EntityShardingConfig<?>> kinds;
   private final Duration stopTimeout;
   private final Bytes hmacKey;
@@ -47,12 +47,16 @@ public final class AuthoritySharding implements AkkaClusterComponent {
    * @param hmacKey the secret HMAC key for messages between entities, which must be the same on all
    *     cloud nodes
    */
-  public AuthoritySharding(Journal journal, List<EntityShardingConfig<?>> kinds, Bytes hmacKey) {
+  public AuthoritySharding(
+      JournalDatabase journal, List<EntityShardingConfig<?>> kinds, Bytes hmacKey) {
     this(journal, kinds, hmacKey, STOP_TIMEOUT);
   }
 
   AuthoritySharding(
-      Journal journal, List<EntityShardingConfig<?>> kinds, Bytes hmacKey, Duration stopTimeout) {
+      JournalDatabase journal,
+      List<EntityShardingConfig<?>> kinds,
+      Bytes hmacKey,
+      Duration stopTimeout) {
     this.journal = journal;
     this.hmacKey = hmacKey;
     this.kinds = List.copyOf(kinds);

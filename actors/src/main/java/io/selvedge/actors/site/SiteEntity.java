@@ -2,21 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.site;
 
-import io.selvedge.actors.entity.Entity;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
+import io.selvedge.actors.entity.EventSourcedEntity;
 import io.selvedge.actors.site.SiteEvent.Status;
 import java.util.List;
 import java.util.TreeSet;
 
 /** The event-sourced entity that journals the start and the end of each outage of a site once. */
-public final class SiteEntity implements Entity<SiteCommand, SiteEvent, SiteState> {
+public final class SiteEntity implements EventSourcedEntity<SiteCommand, SiteEvent, SiteState> {
   @Override
   public SiteState empty() {
     return new SiteState(new TreeSet<>());
   }
 
   @Override
-  public EntityDecision<SiteEvent> decide(SiteState state, SiteCommand command) {
+  public EntityCommandResult<SiteEvent> decide(SiteState state, SiteCommand command) {
     var observed = (SiteCommand.Observe) command;
     boolean offline = observed.status() == Status.OFFLINE;
     var changed =
@@ -25,7 +25,7 @@ public final class SiteEntity implements Entity<SiteCommand, SiteEvent, SiteStat
             .toList();
     var event =
         new SiteEvent.Changed(observed.status(), changed, observed.wholeSite(), observed.since());
-    return new EntityDecision<>(
+    return new EntityCommandResult<>(
         changed.isEmpty() ? List.of() : List.of(event), List.of(), List.of());
   }
 

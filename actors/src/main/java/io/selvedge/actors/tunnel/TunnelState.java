@@ -7,8 +7,8 @@ import io.selvedge.actors.command.TunnelEvent.HealthChanged;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.Subject;
 import java.util.Set;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -19,7 +19,7 @@ import org.pcollections.TreePMap;
  * @param ends what each of the tunnel's nodes has reported; a node that has never reported has no
  *     entry
  */
-public record TunnelState(PSortedMap<Subject, ReportedStage> ends) {
+public record TunnelState(PSortedMap<RecordSubjectId, ReportedStage> ends) {
   static final TunnelState EMPTY = new TunnelState(TreePMap.empty());
 
   private static final Set<TunnelStage> INACTIVE_STAGES =

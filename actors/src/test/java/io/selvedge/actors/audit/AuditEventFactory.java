@@ -13,18 +13,18 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.site.SiteEvent;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.AuditEventCause;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.Community;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -50,8 +50,8 @@ public final class AuditEventFactory {
     return START.plusMillis(Math.round(minute * 60_000));
   }
 
-  static Subject node(int number) {
-    return new Subject("beijing", "uid-" + number);
+  static RecordSubjectId node(int number) {
+    return new RecordSubjectId("beijing", "uid-" + number);
   }
 
   static EntityId id(int node) {
@@ -63,22 +63,22 @@ public final class AuditEventFactory {
   }
 
   AuditEvent declared(int node, String name, String site, double minute) {
-    return declared(node, name, site, Role.EDGE, minute);
+    return declared(node, name, site, NodeRole.EDGE, minute);
   }
 
-  public AuditEvent declared(int node, String name, String site, Role role, double minute) {
+  public AuditEvent declared(int node, String name, String site, NodeRole role, double minute) {
     var intent =
         new NodeIntent(
             name,
             "",
-            new TreeSet<>(role == Role.SPARE ? List.of(Role.EDGE, role) : List.of(role)),
+            new TreeSet<>(role == NodeRole.SPARE ? List.of(NodeRole.EDGE, role) : List.of(role)),
             site,
             "",
             "",
             new TreeSet<>(),
             List.of(),
             new TreeSet<>(),
-            CloudToEdgeAccess.PODS_ONLY,
+            CloudToEdgeAccessSettings.PODS_ONLY,
             0);
     var spec = new NodeSpec(intent, 7, null, new TreeSet<>(List.of("line")), new TreeSet<>());
     return toAuditEvent(id(node), new NodeEvent.Declared(INTENT_VERSION, spec), minute);
@@ -100,7 +100,7 @@ public final class AuditEventFactory {
   }
 
   public AuditEvent community(String name, double minute, int... members) {
-    var subjects = new TreeSet<Subject>();
+    var subjects = new TreeSet<RecordSubjectId>();
     for (int member : members) {
       subjects.add(node(member));
     }
@@ -120,7 +120,7 @@ public final class AuditEventFactory {
 
   /** Returns a report of a tunnel state that the node agent found at startup. */
   AuditEvent foundAtStartup(int reporter, int peer, TunnelStage stage, double minute) {
-    return reported(reporter, peer, stage, ReportCause.of("a rule").asPreexisting(), minute);
+    return reported(reporter, peer, stage, AuditEventCause.of("a rule").asPreexisting(), minute);
   }
 
   /** Returns a report that an established tunnel changed its health half a minute earlier. */
@@ -133,18 +133,18 @@ public final class AuditEventFactory {
 
   public AuditEvent nodeReport(int node, Report report, double minute) {
     var at = minute(minute);
-    var what = new TimestampedReport(at, new HybridTimestamp(at.toEpochMilli(), 0), report);
+    var what = new TimestampedAuditReport(at, new HybridTimestamp(at.toEpochMilli(), 0), report);
     var event = new NodeEvent.Reported(new ReportId(1, ++reports), what, minute(minute + 60));
     return toAuditEvent(id(node), event, minute + 60);
   }
 
   AuditEvent reported(int reporter, int peer, TunnelStage stage, String rule, double minute) {
-    var cause = ReportCause.of(rule, List.of("Community beijing/community:line@1.3"));
+    var cause = AuditEventCause.of(rule, List.of("Community beijing/community:line@1.3"));
     return reported(reporter, peer, stage, cause, minute);
   }
 
   private AuditEvent reported(
-      int reporter, int peer, TunnelStage stage, ReportCause cause, double minute) {
+      int reporter, int peer, TunnelStage stage, AuditEventCause cause, double minute) {
     var path = stage == TunnelStage.RELAYED ? PathKind.RELAY : PathKind.DIRECT;
     var event = new TunnelEvent.StageChanged(stage, path, cause, origin(reporter, minute));
     return toAuditEvent(tunnelId(reporter, peer), event, minute + 60);
@@ -172,7 +172,7 @@ public final class AuditEventFactory {
   public static void expire(Connection connection, int one, int other, double minute)
       throws SQLException {
     var checkpoint =
-        new ExpiredEventsCheckpoint(1, minute(minute).toEpochMilli(), 0, new TreeMap<>());
+        new AuditRetentionCheckpoint(1, minute(minute).toEpochMilli(), 0, new TreeMap<>());
     new JdbcAuditCheckpoints(connection).save(tunnelId(one, other), checkpoint);
   }
 

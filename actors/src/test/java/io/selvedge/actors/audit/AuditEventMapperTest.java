@@ -13,10 +13,10 @@ import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.serialization.EventExamples;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import java.time.Instant;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ class AuditEventMapperTest {
   void summarizesEveryKindOfReport() {
     assertThat(EventExamples.reports())
         .extracting(report -> {
-          var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, report);
+          var timestamped = new TimestampedAuditReport(WRITTEN, HybridTimestamp.ZERO, report);
           var event = new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN);
           return read(event).entry().message();
         })
@@ -62,11 +62,11 @@ class AuditEventMapperTest {
 
   @Test
   void replacesControlCharactersInReports() {
-    var refused = new Report.RecordRejected("\u001b[2J\u0000", 1, ReportCause.of("a\nb"));
-    var timestamped = new TimestampedReport(WRITTEN, HybridTimestamp.ZERO, refused);
+    var refused = new Report.RecordRejected("\u001b[2J\u0000", 1, AuditEventCause.of("a\nb"));
+    var timestamped = new TimestampedAuditReport(WRITTEN, HybridTimestamp.ZERO, refused);
     var entry = read(new NodeEvent.Reported(new ReportId(1, 1), timestamped, WRITTEN)).entry();
     assertThat(entry.message()).isEqualTo("rejected a record from \uFFFD[2J\uFFFD");
-    assertThat(entry.cause()).isEqualTo(ReportCause.of("a\uFFFDb"));
+    assertThat(entry.cause()).isEqualTo(AuditEventCause.of("a\uFFFDb"));
   }
 
   @ParameterizedTest
@@ -99,7 +99,7 @@ class AuditEventMapperTest {
             .toList();
     assertThat(facts)
         .extracting(Object::getClass)
-        .contains((Class[]) AuditFact.class.getPermittedSubclasses());
+        .contains((Class[]) AuditedStateFact.class.getPermittedSubclasses());
     assertThat(facts)
         .allSatisfy(fact -> assertThat(AuditJson.fact(AuditJson.text(fact))).isEqualTo(fact));
   }

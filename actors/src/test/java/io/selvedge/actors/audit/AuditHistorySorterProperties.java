@@ -57,7 +57,7 @@ class AuditHistorySorterProperties {
       assertThat(entries)
           .as("seed %d: the reports of end %d are in order", seed, end)
           .filteredOn(entry -> reporter.equals(entry.reporter()))
-          .extracting(HistoryEntry::happened)
+          .extracting(AuditHistoryEntry::happened)
           .isSorted();
     }
   }
@@ -104,7 +104,7 @@ class AuditHistorySorterProperties {
       var entry = each.entry();
       numbered.add(
           new AuditEvent(
-              new HistoryEntry(
+              new AuditHistoryEntry(
                   entry.entity(),
                   numbered.size() + 1,
                   entry.event(),
@@ -121,11 +121,11 @@ class AuditHistorySorterProperties {
     return numbered;
   }
 
-  private static List<String> events(List<HistoryEntry> entries, int lifecycle) {
+  private static List<String> events(List<AuditHistoryEntry> entries, int lifecycle) {
     return entries.stream()
         .filter(
             entry -> Objects.requireNonNull(entry.cause()).rule().equals("lifecycle " + lifecycle))
-        .map(HistoryEntry::event)
+        .map(AuditHistoryEntry::event)
         .toList();
   }
 }

@@ -13,7 +13,7 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PolicyEntityIds;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.policy.PolicyEntity;
@@ -43,7 +43,7 @@ abstract class AuditProjectionsContract {
   private static final int ROUNDS = 5;
 
   @TempDir private Path directory;
-  Journal journal;
+  JournalDatabase journal;
   private ActorTestKit kit;
 
   abstract JournalSettings settings(Path directory) throws IOException;
@@ -53,7 +53,7 @@ abstract class AuditProjectionsContract {
 
   @BeforeEach
   void open() throws Exception {
-    journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
+    journal = JournalDatabase.open(settings(directory), TestJournals.singleNode("c1"));
     kit = start();
   }
 
@@ -172,7 +172,7 @@ abstract class AuditProjectionsContract {
   private List<Long> sequenceNumbers(String name) {
     var found = new JdbcAuditTrail(journal.reads()).history(AuditQueries.all(null, name));
     return found instanceof HistoryResult.Entries(var entries, _)
-        ? entries.stream().map(HistoryEntry::sequence).sorted().toList()
+        ? entries.stream().map(AuditHistoryEntry::sequence).sorted().toList()
         : new ArrayList<>();
   }
 

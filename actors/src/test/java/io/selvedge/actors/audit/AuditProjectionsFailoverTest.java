@@ -12,7 +12,7 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
@@ -55,8 +55,8 @@ class AuditProjectionsFailoverTest {
   void keepsRecordingEventsAfterCloudNodeFails() throws Exception {
     var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
     var names = Set.of("c1", "c2", "c3");
-    try (var first = Journal.open(settings, TestJournals.of("c1", names));
-        var second = Journal.open(settings, TestJournals.of("c2", names))) {
+    try (var first = JournalDatabase.open(settings, TestJournals.of("c1", names));
+        var second = JournalDatabase.open(settings, TestJournals.of("c2", names))) {
       var one = start(first);
       var other = start(second);
       var seed = Cluster.get(one.system());
@@ -78,7 +78,7 @@ class AuditProjectionsFailoverTest {
     }
   }
 
-  private static ActorTestKit start(Journal journal) {
+  private static ActorTestKit start(JournalDatabase journal) {
     return ActorTestKit.create(
         "cloud",
         ConfigFactory.parseString(SETTINGS)
@@ -108,7 +108,7 @@ class AuditProjectionsFailoverTest {
     return (long) ENTITIES * events.size();
   }
 
-  private static long countHistoryRows(Journal journal) {
+  private static long countHistoryRows(JournalDatabase journal) {
     try (var connection = journal.reads().getConnection();
         var statement = connection.createStatement();
         var rows = statement.executeQuery("SELECT count(*) FROM history")) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.model.Report.TunnelStage;
@@ -60,7 +60,7 @@ class AuditScaleTest {
   }
 
   private void measure(String database, JournalSettings settings) throws Exception {
-    try (var journal = Journal.open(settings, TestJournals.singleNode("c1"))) {
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("c1"))) {
       long started = System.nanoTime();
       fill(journal);
       double seconds = (System.nanoTime() - started) / 1e9;
@@ -73,7 +73,7 @@ class AuditScaleTest {
     }
   }
 
-  private void fill(Journal journal) throws SQLException {
+  private void fill(JournalDatabase journal) throws SQLException {
     try (var connection = journal.reads().getConnection()) {
       connection.setAutoCommit(false);
       var batch = new ArrayList<AuditEvent>();

@@ -5,7 +5,7 @@ package io.selvedge.actors.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
@@ -137,15 +137,15 @@ abstract class AuditStatusReaderContract {
     }
   }
 
-  private Journal open() throws IOException, JournalException {
-    return Journal.open(settings(directory), TestJournals.singleNode("c1"));
+  private JournalDatabase open() throws IOException, JournalException {
+    return JournalDatabase.open(settings(directory), TestJournals.singleNode("c1"));
   }
 
   private static Instant minute(double minute) {
     return AuditEventFactory.minute(minute);
   }
 
-  private static void write(Journal journal, AuditEvent event) throws SQLException {
+  private static void write(JournalDatabase journal, AuditEvent event) throws SQLException {
     try (var connection = journal.reads().getConnection()) {
       new JdbcAuditRecorder(connection).record(List.of(event));
     }

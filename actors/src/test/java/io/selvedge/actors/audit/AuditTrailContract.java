@@ -10,12 +10,12 @@ import io.selvedge.actors.audit.AuditTrail.HistoryResult;
 import io.selvedge.actors.audit.AuditTrail.Query;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.site.SiteEvent;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -40,7 +40,7 @@ abstract class AuditTrailContract {
     record(factory.sampleHour());
     var entries = entries(AuditQueries.all(null, "edge1|edge2"));
     assertThat(entries)
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly(
             "planned",
             "planned",
@@ -97,7 +97,7 @@ abstract class AuditTrailContract {
     record(List.of(factory.reported(2, 1, TunnelStage.RELAYED, 4)));
     record(List.of(factory.declared(1, "edge1", "", 0), factory.declared(2, "edge2", "", 0)));
     assertThat(entries(AuditQueries.all(EntityKind.TUNNEL, "edge1|edge2")))
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("relayed", "lost");
     assertThat(trail().statusAt(minute(5)).tunnels())
         .extracting(FabricStatus.Tunnel::state)
@@ -111,7 +111,7 @@ abstract class AuditTrailContract {
     assertThat(entries(new Query(null, name, minute(3), minute(9), 0, 100, true))).hasSize(4);
     assertThat(entries(new Query(null, name, null, null, 0, 2, true)))
         .as("the most recent entries")
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("rekeyed", "lost");
   }
 
@@ -120,10 +120,10 @@ abstract class AuditTrailContract {
     record(factory.sampleHour());
     record(List.of(factory.forwarded(1, 12), factory.forwarded(1, 13), factory.forwarded(1, 14)));
     assertThat(entries(new Query(null, "edge1", null, null, 0, 1, true)))
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("tunnel-reports-acked");
     assertThat(entries(new Query(null, "edge1", null, null, 0, 1, false)))
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("declared");
   }
 
@@ -134,7 +134,7 @@ abstract class AuditTrailContract {
       record(
           List.of(
               factory.nodeReport(
-                  1, new Report.RecordRejected("edge2", 1, ReportCause.of(reason)), 5)));
+                  1, new Report.RecordRejected("edge2", 1, AuditEventCause.of(reason)), 5)));
     }
 
     var first = new HealthChange(HealthChange.Level.HEALTHY, 0, HealthChange.FIRST_RESULT);
@@ -142,7 +142,7 @@ abstract class AuditTrailContract {
 
     assertThat(entries(new Query(null, "edge1", null, null, 0, 10, true))).hasSize(5);
     assertThat(entries(new Query(null, "edge1", null, null, 0, 2, false)))
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("declared", "record-rejected");
   }
 
@@ -158,7 +158,7 @@ abstract class AuditTrailContract {
             factory.reported(1, 2, TunnelStage.MOVED, 12)));
     assertThat(entries(new Query(null, name, null, null, last, 1, true)))
         .as("entries are paged in journal order, not by event time")
-        .extracting(HistoryEntry::sequence)
+        .extracting(AuditHistoryEntry::sequence)
         .containsExactly(last + 1);
     assertThat(entries(new Query(null, name, null, null, last, 10, true))).hasSize(2);
   }
@@ -268,7 +268,8 @@ abstract class AuditTrailContract {
             factory.tunnelHealth(1, 2, HealthChange.Level.DOWN, "no reply", 10),
             factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "FORWARD drops", 11),
             factory.nodeReport(2, new Report.Health(null, fault), 12),
-            factory.nodeReport(2, new Report.Started(ReportCause.of("the node agent started")), 14),
+            factory.nodeReport(
+                2, new Report.Started(AuditEventCause.of("the node agent started")), 14),
             factory.foundAtStartup(2, 1, TunnelStage.ESTABLISHED, 14),
             factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "recovered", 20),
             factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));
@@ -287,7 +288,7 @@ abstract class AuditTrailContract {
         .isEqualTo(
             new FabricStatus.NodeHealthPeriod("down", "FORWARD \uFFFD[2J\uFFFD", minute(11), null));
     assertThat(entries(AuditQueries.all(null, "cloud1|edge2")))
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .endsWith("down", "down", "established", "healthy", "healthy");
   }
 
@@ -359,7 +360,7 @@ abstract class AuditTrailContract {
     var node = history.query(AuditQueries.all(null, "edge2"));
     assertThat(node.entity()).isEqualTo("beijing/uid-4");
     assertThat(((HistoryResult.Entries) node.result()).entries())
-        .extracting(HistoryEntry::event)
+        .extracting(AuditHistoryEntry::event)
         .containsExactly("declared", "removed", "declared");
     assertThat(history.query(AuditQueries.all(null, "edge1|edge2")).result())
         .isEqualTo(trail().history(AuditQueries.all(null, "edge1|beijing/uid-2")))
@@ -369,7 +370,7 @@ abstract class AuditTrailContract {
   private void recordEstablishedTunnel() throws Exception {
     record(
         List.of(
-            factory.declared(1, "cloud1", "", Role.CONNECTOR, 0),
+            factory.declared(1, "cloud1", "", NodeRole.CONNECTOR, 0),
             factory.declared(2, "edge2", "", 0),
             factory.reported(1, 2, TunnelStage.ESTABLISHED, 1),
             factory.reported(2, 1, TunnelStage.ESTABLISHED, 1)));
@@ -436,7 +437,7 @@ abstract class AuditTrailContract {
     return tunnel.low().startsWith("n" + offset + "-");
   }
 
-  private List<HistoryEntry> entries(Query query) {
+  private List<AuditHistoryEntry> entries(Query query) {
     return trail().history(query) instanceof HistoryResult.Entries(var entries, _)
         ? entries
         : Collections.emptyList();

@@ -35,13 +35,13 @@ class FabricStatusBuilderTest {
 
   @Test
   void datesNodeFromAddressAllocationDespiteLaterUpdates() {
-    add(EntityKind.NODE, "a", new AuditFact.NodeAllocation("100.71.0.1", List.of()));
+    add(EntityKind.NODE, "a", new AuditedStateFact.NodeAllocation("100.71.0.1", List.of()));
     var later = Instant.EPOCH.plusSeconds(9);
     builder.add(
         new TimestampedFact(
             new EntityId(EntityKind.NODE, "a"),
             later,
-            new AuditFact.DeclaredNodeAttributes(
+            new AuditedStateFact.DeclaredNodeAttributes(
                 "a", List.of("edge"), "", "", "", List.of("line"), List.of()),
             null));
 
@@ -50,17 +50,18 @@ class FabricStatusBuilderTest {
 
   private void node(String name, String role, String... communities) {
     var fact =
-        new AuditFact.DeclaredNodeAttributes(
+        new AuditedStateFact.DeclaredNodeAttributes(
             name, List.of(role), "", "", "", List.of(communities), List.of("a"));
     add(EntityKind.NODE, name, fact);
   }
 
   private void tunnel(String low, String high) {
-    var fact = new AuditFact.ReportedTunnelState(low, TunnelHealth.ESTABLISHED, "direct", false);
+    var fact =
+        new AuditedStateFact.ReportedTunnelState(low, TunnelHealth.ESTABLISHED, "direct", false);
     add(EntityKind.TUNNEL, low + "|" + high, fact);
   }
 
-  private void add(EntityKind kind, String id, AuditFact fact) {
+  private void add(EntityKind kind, String id, AuditedStateFact fact) {
     builder.add(new TimestampedFact(new EntityId(kind, id), Instant.EPOCH, fact, null));
   }
 }

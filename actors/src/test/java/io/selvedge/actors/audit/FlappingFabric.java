@@ -17,19 +17,19 @@ import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JdbcStatements;
 import io.selvedge.actors.persistence.JournalBackups;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.PersistenceIds;
-import io.selvedge.actors.persistence.Sql;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.JournalJacksonModule;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.ReportMessage;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -63,7 +63,7 @@ final class FlappingFabric implements AutoCloseable {
       """;
 
   private final JournalSettings settings;
-  private final Journal journal;
+  private final JournalDatabase journal;
   private final LocalEntityClient entities;
   private final ActorTestKit kit;
   private final Map<String, String> subjects = new HashMap<>();
@@ -72,7 +72,7 @@ final class FlappingFabric implements AutoCloseable {
 
   FlappingFabric(JournalSettings settings) throws JournalException {
     this.settings = settings;
-    journal = Journal.open(settings, TestJournals.singleNode("c1"));
+    journal = JournalDatabase.open(settings, TestJournals.singleNode("c1"));
     entities = new LocalEntityClient(journal, new EntityFactory("beijing", FabricFixture.signer()));
     kit =
         ActorTestKit.create(
@@ -104,18 +104,18 @@ final class FlappingFabric implements AutoCloseable {
   void flap(int days) {
     for (int end = day + days; day < end; ) {
       int first = day + 1;
-      var reports = new ArrayList<TimestampedReport>();
+      var reports = new ArrayList<TimestampedAuditReport>();
       while (day < end && reports.size() < BATCH_DAYS) {
         boolean direct = ++day % 2 == 0;
         reports.add(
-            new TimestampedReport(
+            new TimestampedAuditReport(
                 now(),
                 new HybridTimestamp(now().toEpochMilli(), 0),
                 new Report.Tunnel(
-                    Subject.parse(subject("node2")),
+                    RecordSubjectId.parse(subject("node2")),
                     direct ? Report.TunnelStage.ESTABLISHED : Report.TunnelStage.RELAYED,
                     direct ? Report.PathKind.DIRECT : Report.PathKind.RELAY,
-                    ReportCause.of("the uplink changed"))));
+                    AuditEventCause.of("the uplink changed"))));
       }
       send(new NodeCommand.AcceptReports(new ReportMessage.Batch(1, first, first, reports), now()));
     }
@@ -130,7 +130,7 @@ final class FlappingFabric implements AutoCloseable {
     JournalEventWriter.write(kit, entity, events);
     try (var connection = journal.reads().getConnection()) {
       for (int sequence : List.of(events.size() - 1, events.size())) {
-        Sql.update(
+        JdbcStatements.update(
             connection,
             "INSERT INTO snapshot VALUES (?, ?, 0, 0, '', ?, NULL, NULL, NULL)",
             PersistenceIds.of(entity).id(),
@@ -178,7 +178,7 @@ final class FlappingFabric implements AutoCloseable {
     return start.plus(Duration.ofDays(day));
   }
 
-  Journal journal() {
+  JournalDatabase journal() {
     return journal;
   }
 
@@ -192,7 +192,7 @@ final class FlappingFabric implements AutoCloseable {
 
   long count(String rows) {
     try (var connection = journal.reads().getConnection()) {
-      return Sql.query(connection, "SELECT count(*) FROM " + rows, row -> row.getLong(1))
+      return JdbcStatements.query(connection, "SELECT count(*) FROM " + rows, row -> row.getLong(1))
           .getFirst();
     } catch (SQLException failed) {
       throw new AssertionError(failed);

@@ -4,18 +4,18 @@ package io.selvedge.actors.audit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JdbcStatements;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.persistence.Sql;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.actors.site.SiteEntity;
 import io.selvedge.actors.site.SiteState;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.Role;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -38,18 +38,18 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
   @TempDir private static Path directory;
 
   /** The journal of all tests of a class, because migrating a schema takes longer than a test. */
-  private static @Nullable Journal journal;
+  private static @Nullable JournalDatabase journal;
 
   abstract JournalSettings settings(Path directory) throws IOException;
 
   @BeforeEach
   void clearTables() throws Exception {
     if (journal == null) {
-      journal = Journal.open(settings(directory), TestJournals.singleNode("c1"));
+      journal = JournalDatabase.open(settings(directory), TestJournals.singleNode("c1"));
     }
     try (var connection = database().getConnection()) {
       for (var table : List.of("audit_fact", "history", "entity_name")) {
-        Sql.update(connection, "DELETE FROM " + table);
+        JdbcStatements.update(connection, "DELETE FROM " + table);
       }
     }
   }
@@ -84,8 +84,8 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
     var events =
         new ArrayList<>(
             List.of(
-                factory.declared(1, "c1", "", Role.CONNECTOR, 0),
-                factory.declared(2, "c2", "", Role.CONNECTOR, 0)));
+                factory.declared(1, "c1", "", NodeRole.CONNECTOR, 0),
+                factory.declared(2, "c2", "", NodeRole.CONNECTOR, 0)));
     for (int edge = 3; edge <= 5; edge++) {
       events.add(factory.declared(edge, "e" + edge, edge < 5 ? "shop" : "spare", 0));
       for (int connector = 1; connector <= 2; connector++) {
@@ -113,7 +113,8 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
     Stream.of(offline).forEach(edge -> lost.put(edge, AuditEventFactory.minute(10)));
     var reached = new HashSet<>(edges);
     reached.removeAll(lost.keySet());
-    var outages = new SiteOutages(Map.of("shop", edges), ((JdbcAuditTrail) trail()).outages());
+    var outages =
+        new SiteOutageAuditLog(Map.of("shop", edges), ((JdbcAuditTrail) trail()).outages());
     var entity = new SiteEntity();
     var events = new ArrayList<AuditEvent>();
     for (var change : outages.changes(lost, reached, AuditEventFactory.minute(minute))) {
@@ -148,7 +149,7 @@ abstract class JdbcAuditTrailContract extends AuditTrailContract {
             .history(
                 new AuditTrail.Query(null, name, AuditEventFactory.minute(5), null, 0, 10, false));
     return ((AuditTrail.HistoryResult.Entries) result)
-        .entries().stream().map(HistoryEntry::message).toList();
+        .entries().stream().map(AuditHistoryEntry::message).toList();
   }
 
   @Test

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.persistence.Journal;
-import io.selvedge.actors.persistence.Sql;
+import io.selvedge.actors.persistence.JdbcStatements;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Problem;
@@ -30,11 +30,11 @@ class JournalPruningSchedulerTest {
           ManualTime.config()
               .withFallback(ConfigFactory.parseString("akka.actor.provider = local")));
   private final AtomicInteger passes = new AtomicInteger();
-  private Journal journal;
+  private JournalDatabase journal;
 
   @BeforeEach
   void open(@TempDir Path directory) throws Exception {
-    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+    journal = JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
   }
 
   @AfterEach
@@ -90,7 +90,7 @@ class JournalPruningSchedulerTest {
 
   private void execute(String sql) throws SQLException {
     try (var connection = journal.reads().getConnection()) {
-      Sql.update(connection, sql);
+      JdbcStatements.update(connection, sql);
     }
   }
 }

@@ -186,7 +186,7 @@ abstract class JournalRetentionContract {
     assertThat(
             history(fabric, "beijing/n1", null).entries().stream()
                 .filter(entry -> entry.sequence() <= node.size())
-                .map(HistoryEntry::event))
+                .map(AuditHistoryEntry::event))
         .containsOnly("declared", "removed", "granted", "refused", "recovered", "published");
     assertThat(fabric.trail().statusAt(end)).isEqualTo(status);
   }

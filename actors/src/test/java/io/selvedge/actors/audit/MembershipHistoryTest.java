@@ -11,7 +11,7 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceEvent;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Payload;
@@ -38,7 +38,7 @@ class MembershipHistoryTest {
             new TreeSet<>(),
             false,
             0,
-            AddressTranslation.NONE);
+            ClusterCidrTranslation.NONE);
 
     assertThat(audit(admitted).entity().id()).isEqualTo("shanghai");
     assertThat(audit(admitted).entry().message())
@@ -63,7 +63,7 @@ class MembershipHistoryTest {
             new TreeSet<>(),
             true,
             1,
-            AddressTranslation.NONE);
+            ClusterCidrTranslation.NONE);
 
     assertThat(audit(left).entry().message()).isEqualTo("cluster shanghai left the cluster set");
   }

@@ -79,7 +79,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     };
   }
 
-  private List<HistoryEntry> entries(EntityId id, Query query) {
+  private List<AuditHistoryEntry> entries(EntityId id, Query query) {
     var matches =
         eventsByEntity.getOrDefault(id, List.of()).stream()
             .filter(each -> each.entry().sequence() > query.after())
@@ -170,7 +170,7 @@ public final class MemoryAuditTrail implements AuditTrail, EntityNameResolver {
     return nodeNames;
   }
 
-  private static @Nullable AuditFact factOf(@Nullable AuditFactChange change) {
+  private static @Nullable AuditedStateFact factOf(@Nullable AuditFactChange change) {
     return change == null ? null : change.fact();
   }
 

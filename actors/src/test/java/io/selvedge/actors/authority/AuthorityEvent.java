@@ -5,9 +5,9 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 
 /**
  * A final decision of the reference authority. Event types and fields may be added, but never
@@ -33,9 +33,14 @@ public sealed interface AuthorityEvent {
    *     list the record
    */
   record Published(
-      Scope scope, Subject subject, RecordVersion version, long publication, Payload payload)
+      ReplicationScope scope,
+      RecordSubjectId subject,
+      RecordVersion version,
+      long publication,
+      Payload payload)
       implements AuthorityEvent {
-    public Published(Scope scope, Subject subject, RecordVersion version, Payload payload) {
+    public Published(
+        ReplicationScope scope, RecordSubjectId subject, RecordVersion version, Payload payload) {
       this(scope, subject, version, 0, payload);
     }
   }

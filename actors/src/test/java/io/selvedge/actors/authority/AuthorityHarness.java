@@ -17,7 +17,7 @@ import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -99,7 +99,7 @@ final class AuthorityHarness {
   void recoverRecords(RecordOwnerResolver owners, Collection<SignedRecord> stored, Faults faults) {
     for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
       authority.injectFaults(now);
-      IntentCommandRouter.recoveryCommands(owners, stored).forEach(authority::send);
+      IntentToCommandsTranslator.recoveryCommands(owners, stored).forEach(authority::send);
       authority.settle();
     }
   }
@@ -112,19 +112,19 @@ final class AuthorityHarness {
    * Returns a router that sends the intent either in chunks of the default size or in small chunks
    * of random size.
    */
-  private IntentCommandRouter router(DesiredState desired) {
+  private IntentToCommandsTranslator router(DesiredState desired) {
     var keys = new TreeMap<String, NodeKeys>();
     desired
         .registrations()
         .forEach((name, pair) -> keys.put(name, new NodeKeys(pair.recordKey(), pair.ikeKey())));
-    return new IntentCommandRouter(
+    return new IntentToCommandsTranslator(
         desired.intent(),
         keys,
         new TreeSet<>(),
         random.nextBoolean() ? MessageChunks.MAX_BYTES : 1 + random.nextInt(200));
   }
 
-  private void pass(IntentCommandRouter router, DesiredState desired) {
+  private void pass(IntentToCommandsTranslator router, DesiredState desired) {
     var randomBytes = new byte[32];
     random.nextBytes(randomBytes);
     var known = authority.directory().orElse(FabricInventorySnapshot.EMPTY);
@@ -135,7 +135,7 @@ final class AuthorityHarness {
     authority.settle();
     authority
         .directory()
-        .map(directory -> router.route(directory, new AckedCommandCache()))
+        .map(directory -> router.route(directory, new AckedDesiredStateCache()))
         .ifPresent(routes -> routes.outgoing().forEach(this::send));
     authority.settle();
   }
@@ -187,7 +187,7 @@ final class AuthorityHarness {
         key -> {
           var query = new KeyOwnerIndex.OwnerQuery(new TreeSet<>(List.of(key)));
           return Optional.ofNullable(authority.query(fabric, query).uids().get(key))
-              .map(uid -> new Subject("beijing", uid));
+              .map(uid -> new RecordSubjectId("beijing", uid));
         });
   }
 }

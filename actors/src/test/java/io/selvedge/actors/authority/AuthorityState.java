@@ -7,10 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -41,7 +41,7 @@ public sealed interface AuthorityState {
       SortedMap<String, String> uids,
       SortedMap<String, IpAddress> addresses,
       SortedMap<SlotKey, Payload> published,
-      SortedMap<Scope, Long> publications)
+      SortedMap<ReplicationScope, Long> publications)
       implements AuthorityState {
     public Created {
       uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
@@ -65,7 +65,8 @@ public sealed interface AuthorityState {
    * Identifies one record of the authority by scope, type and subject. This is a record slot
    * without the writer's key.
    */
-  record SlotKey(Scope scope, RecordType type, Subject subject) implements Comparable<SlotKey> {
+  record SlotKey(ReplicationScope scope, RecordType type, RecordSubjectId subject)
+      implements Comparable<SlotKey> {
     private static final Comparator<SlotKey> ORDER =
         Comparator.comparing(SlotKey::scope)
             .thenComparing(SlotKey::type)

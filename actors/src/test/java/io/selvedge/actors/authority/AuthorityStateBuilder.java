@@ -14,10 +14,10 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -32,7 +32,7 @@ public final class AuthorityStateBuilder {
   private final TreeMap<String, String> uids = new TreeMap<>();
   private final TreeMap<String, IpAddress> addresses = new TreeMap<>();
   private final TreeMap<SlotKey, Payload> published = new TreeMap<>();
-  private final TreeMap<Scope, Long> publications = new TreeMap<>();
+  private final TreeMap<ReplicationScope, Long> publications = new TreeMap<>();
   private final Set<String> knownUids = new HashSet<>();
   private final Set<IpAddress> knownAddresses = new HashSet<>();
   private final Set<RecordPublicKey> revoked = new HashSet<>();
@@ -120,17 +120,17 @@ public final class AuthorityStateBuilder {
    * Returns the last grant that was published for the node, whether or not it is still live, or
    * null if there is none.
    */
-  @Nullable NodeGrant grant(Subject node) {
-    var slot = new SlotKey(new Scope.OfNode(node), RecordType.NODE_GRANT, node);
+  @Nullable NodeGrant grant(RecordSubjectId node) {
+    var slot = new SlotKey(new ReplicationScope.OfNode(node), RecordType.NODE_GRANT, node);
     return published.get(slot) instanceof NodeGrant grant ? grant : null;
   }
 
   /** Returns the scopes that have a publication number. */
-  List<Scope> publications() {
+  List<ReplicationScope> publications() {
     return List.copyOf(publications.keySet());
   }
 
-  long publication(Scope scope) {
+  long publication(ReplicationScope scope) {
     return publications.getOrDefault(scope, 0L);
   }
 

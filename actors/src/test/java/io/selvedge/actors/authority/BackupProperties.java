@@ -14,21 +14,21 @@ import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -142,7 +142,7 @@ class BackupProperties {
             .toList();
     assertUniqueAllocations(activeGrants);
     assertThat(grants(trustedView).values()).containsExactlyInAnyOrderElementsOf(activeGrants);
-    var addresses = new TreeMap<Object, Subject>();
+    var addresses = new TreeMap<Object, RecordSubjectId>();
     for (var decoded : AuthorityHarness.decode(all)) {
       if (decoded.payload() instanceof NodeGrant grant) {
         var subject = decoded.header().subject();
@@ -241,8 +241,8 @@ class BackupProperties {
   }
 
   /**
-   * Returns the backup with the start of a new epoch appended, as {@code RestoreEpochAppender} does
-   * during a restore.
+   * Returns the backup with the start of a new epoch appended, as {@code
+   * BackupRestoreEventAppender} does during a restore.
    */
   private static List<JournaledEvent> imported(List<JournaledEvent> backup) {
     var imported = new ArrayList<>(backup);
@@ -278,8 +278,8 @@ class BackupProperties {
         .orElse(0);
   }
 
-  private static SortedMap<Subject, NodeGrant> grants(View view) {
-    var grants = new TreeMap<Subject, NodeGrant>();
+  private static SortedMap<RecordSubjectId, NodeGrant> grants(TrustedFabricView view) {
+    var grants = new TreeMap<RecordSubjectId, NodeGrant>();
     view.grants().forEach((subject, grant) -> grants.put(subject, grant.payload()));
     return grants;
   }
@@ -288,7 +288,7 @@ class BackupProperties {
    * Returns the fabric settings without the connectors that have no grant, because the records
    * contain too little information to rebuild those connectors.
    */
-  private static FabricSettings settings(View view) {
+  private static FabricSettings settings(TrustedFabricView view) {
     var payload = Objects.requireNonNull(view.settings()).payload();
     var granted = new TreeMap<>(payload.connectors());
     granted.keySet().removeIf(connector -> view.grant(connector) == null);
@@ -299,13 +299,13 @@ class BackupProperties {
         payload.fabricCidr(),
         granted,
         payload.mtu(),
-        CloudNetwork.NONE,
+        CloudPodNetworkSettings.NONE,
         ConnectorPorts.DEFAULT,
-        FabricDns.DEFAULT,
+        FabricDnsSettings.DEFAULT,
         false);
   }
 
-  private static SortedSet<RecordPublicKey> revoked(View view) {
+  private static SortedSet<RecordPublicKey> revoked(TrustedFabricView view) {
     var keys = new TreeSet<>(List.of(AUTHORITY, NEW_AUTHORITY));
     for (int node = 0; node < 6; node++) {
       for (int generation = 0; generation < 3; generation++) {
@@ -316,14 +316,15 @@ class BackupProperties {
     return keys;
   }
 
-  private static View view(Collection<SignedRecord> records) {
-    return View.of(AuthorityHarness.decode(List.copyOf(newest(List.copyOf(records)))), AUTHORITY);
+  private static TrustedFabricView view(Collection<SignedRecord> records) {
+    return TrustedFabricView.of(
+        AuthorityHarness.decode(List.copyOf(newest(List.copyOf(records)))), AUTHORITY);
   }
 
-  private static View view(List<SignedRecord> records, DecodedRecord... trust) {
+  private static TrustedFabricView view(List<SignedRecord> records, DecodedRecord... trust) {
     var decoded = new ArrayList<>(AuthorityHarness.decode(List.copyOf(newest(records))));
     decoded.addAll(List.of(trust));
-    return View.of(decoded, ROOT);
+    return TrustedFabricView.of(decoded, ROOT);
   }
 
   private static List<SignedRecord> withTrust(List<SignedRecord> published, DecodedRecord trust) {
@@ -333,10 +334,14 @@ class BackupProperties {
   }
 
   private static DecodedRecord root(long number, io.selvedge.model.Payload payload) {
-    var subject = new Subject("beijing", "root");
+    var subject = new RecordSubjectId("beijing", "root");
     return new DecodedRecord(
         new RecordHeader(
-            payload.type(), subject, ROOT, new Scope.Fabric(), new RecordVersion(1, number)),
+            payload.type(),
+            subject,
+            ROOT,
+            new ReplicationScope.Fabric(),
+            new RecordVersion(1, number)),
         payload);
   }
 }

@@ -18,7 +18,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ class EntitiesProperties {
     }
     var journals = harness.authority.journals();
     var owners = harness.slotOwners();
-    var last = new TreeMap<RecordSlot, RecordVersion>();
+    var last = new TreeMap<RecordSlotKey, RecordVersion>();
     AuthorityHarness.published(journals)
         .forEach((entity, records) -> {
           for (var record : records) {

@@ -5,20 +5,20 @@ package io.selvedge.actors.authority;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
 import io.selvedge.replication.record.RecordSigner;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
@@ -93,9 +93,9 @@ public record FabricFixture(
             connectors,
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     return new DesiredState(
         new Intent(
@@ -144,14 +144,15 @@ public record FabricFixture(
     return new NodeIntent(
         name(number),
         number % 2 == 1 ? "uid-" + number : "",
-        new TreeSet<>(number == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
+        new TreeSet<>(
+            number == 0 ? Set.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : Set.of(NodeRole.EDGE)),
         site == 0 ? "" : "site" + site,
         "",
         "",
         cidrs("10.244." + number + ".0/24"),
         List.of(),
         new TreeSet<>(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 

@@ -4,11 +4,11 @@ package io.selvedge.actors.authority;
 
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -41,9 +41,9 @@ final class PodPoolFixtures {
             old.connectors(),
             new TreeSet<>(pools),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var nodes = new TreeMap<String, NodeIntent>();
     desired
@@ -73,7 +73,7 @@ final class PodPoolFixtures {
         new TreeSet<>(),
         node.publicAddresses(),
         new TreeSet<>(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 }

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Roster;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ public final class RecordAssertions {
   private RecordAssertions() {}
 
   static Collection<SignedRecord> newest(Collection<SignedRecord> records) {
-    var newest = new TreeMap<RecordSlot, SignedRecord>();
+    var newest = new TreeMap<RecordSlotKey, SignedRecord>();
     records.forEach(record ->
         newest.merge(
             record.slot(), record, (a, b) -> a.version().compareTo(b.version()) > 0 ? a : b));
@@ -60,7 +60,7 @@ public final class RecordAssertions {
   /** Returns the latest grants that are still listed in their rosters. */
   static List<NodeGrant> liveGrants(List<SignedRecord> records) {
     var newest = AuthorityHarness.decode(List.copyOf(newest(records)));
-    var listed = new HashSet<Scope>();
+    var listed = new HashSet<ReplicationScope>();
     newest.forEach(decoded -> {
       if (decoded.payload() instanceof Roster roster && !roster.live().isEmpty()) {
         listed.add(decoded.header().scope());
@@ -83,8 +83,8 @@ public final class RecordAssertions {
   }
 
   /** Returns the highest version of each slot. */
-  static SortedMap<RecordSlot, RecordVersion> versions(Collection<SignedRecord> records) {
-    var versions = new TreeMap<RecordSlot, RecordVersion>();
+  static SortedMap<RecordSlotKey, RecordVersion> versions(Collection<SignedRecord> records) {
+    var versions = new TreeMap<RecordSlotKey, RecordVersion>();
     newest(records).forEach(record -> versions.put(record.slot(), record.version()));
     return versions;
   }

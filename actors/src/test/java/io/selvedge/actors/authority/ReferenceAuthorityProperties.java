@@ -12,10 +12,10 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -110,7 +110,7 @@ class ReferenceAuthorityProperties {
     var events = new ArrayList<>(history(random));
     var state = applyAll(new AuthorityState.Empty(), events);
     events.addAll(ReferenceAuthority.decide(state, desired, random).events());
-    var latest = new TreeMap<RecordSlot, DecodedRecord>();
+    var latest = new TreeMap<RecordSlotKey, DecodedRecord>();
     for (var event : events) {
       if (event instanceof Published recordEvent
           && !(recordEvent.payload() instanceof Revocation)) {
@@ -119,7 +119,7 @@ class ReferenceAuthorityProperties {
       }
     }
 
-    var view = View.of(latest.values(), AUTHORITY);
+    var view = TrustedFabricView.of(latest.values(), AUTHORITY);
 
     assertThat(desired.intent().nodes().keySet())
         .containsAll(view.grants().values().stream().map(grant -> grant.payload().name()).toList());

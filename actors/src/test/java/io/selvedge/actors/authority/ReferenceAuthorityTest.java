@@ -10,11 +10,11 @@ import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -26,10 +26,10 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -48,7 +48,9 @@ class ReferenceAuthorityTest {
     var settings = (FabricSettings) publishedPayloads.getFirst();
     assertThat(settings.mtu()).isEqualTo(1400);
     assertThat(Cidr.parse("100.64.0.0/10").contains(settings.fabricCidr())).isTrue();
-    assertThat(settings.connectors().keySet()).extracting(Subject::cluster).contains("beijing");
+    assertThat(settings.connectors().keySet())
+        .extracting(RecordSubjectId::cluster)
+        .contains("beijing");
     var grants = grants(publishedPayloads);
     assertThat(grants).extracting(NodeGrant::name).containsExactly("node0", "node1", "node2");
     assertThat(grants)
@@ -203,9 +205,9 @@ class ReferenceAuthorityTest {
             new TreeMap<>(),
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var intent =
         new Intent(
@@ -249,7 +251,7 @@ class ReferenceAuthorityTest {
                 node.podCidrs(),
                 node.publicAddresses(),
                 new TreeSet<>(),
-                CloudToEdgeAccess.PODS_ONLY,
+                CloudToEdgeAccessSettings.PODS_ONLY,
                 0));
     var intent =
         new Intent(
@@ -274,8 +276,8 @@ class ReferenceAuthorityTest {
   void publishesRosterAfterEachChangeInScope() {
     var decision = decide(FabricFixture.of(0, 1).community("line", 1).desiredState());
 
-    var scope = new Scope.OfNode(subject("uid-1"));
-    var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, subject("uid-1"));
+    var scope = new ReplicationScope.OfNode(subject("uid-1"));
+    var grant = LiveRecordListsByWriter.hash(RecordType.NODE_GRANT, subject("uid-1"));
     assertThat(publications(decision, scope)).containsExactly(1L, 0L);
     assertThat(rosters(decision, scope)).containsExactly(roster(1, grant));
 
@@ -290,7 +292,7 @@ class ReferenceAuthorityTest {
 
   @Test
   void dropsRemovedCommunityFromRoster() {
-    var scope = new Scope.OfCommunity("line");
+    var scope = new ReplicationScope.OfCommunity("line");
     decide(FabricFixture.of(0, 1).community("line", 1).desiredState());
 
     assertThat(rosters(decide(FabricFixture.of(0, 1).desiredState()), scope))
@@ -304,11 +306,11 @@ class ReferenceAuthorityTest {
     return new Roster(publication, 0, 1, new TreeSet<>(List.of(live)));
   }
 
-  private static List<Long> publications(Decision decision, Scope scope) {
+  private static List<Long> publications(Decision decision, ReplicationScope scope) {
     return publishedIn(decision, scope).stream().map(Published::publication).toList();
   }
 
-  private static List<Roster> rosters(Decision decision, Scope scope) {
+  private static List<Roster> rosters(Decision decision, ReplicationScope scope) {
     return publishedIn(decision, scope).stream()
         .map(Published::payload)
         .filter(Roster.class::isInstance)
@@ -316,7 +318,7 @@ class ReferenceAuthorityTest {
         .toList();
   }
 
-  private static List<Published> publishedIn(Decision decision, Scope scope) {
+  private static List<Published> publishedIn(Decision decision, ReplicationScope scope) {
     return decision.events().stream()
         .filter(Published.class::isInstance)
         .map(Published.class::cast)
@@ -334,8 +336,8 @@ class ReferenceAuthorityTest {
     return FabricFixture.keys(node, generation).recordKey();
   }
 
-  private static Subject subject(String uid) {
-    return new Subject("beijing", uid);
+  private static RecordSubjectId subject(String uid) {
+    return new RecordSubjectId("beijing", uid);
   }
 
   private static List<Payload> payloads(Decision decision) {

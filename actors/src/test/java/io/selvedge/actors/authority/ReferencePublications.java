@@ -8,10 +8,10 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,8 +28,8 @@ final class ReferencePublications {
   private final AuthorityStateBuilder builder;
   private final String cluster;
   private final List<AuthorityEvent> events = new ArrayList<>();
-  private final Map<Scope, Long> publicationNumbers = new HashMap<>();
-  private final Map<Scope, SortedSet<Bytes>> live = new HashMap<>();
+  private final Map<ReplicationScope, Long> publicationNumbers = new HashMap<>();
+  private final Map<ReplicationScope, SortedSet<Bytes>> live = new HashMap<>();
 
   /**
    * The two alternating sets of slots for the slices of a scope's roster: one set for the current
@@ -74,7 +74,7 @@ final class ReferencePublications {
   /**
    * Lists the record in the roster, and publishes it unless the same payload is already published.
    */
-  void publish(Scope scope, Subject subject, Payload payload) {
+  void publish(ReplicationScope scope, RecordSubjectId subject, Payload payload) {
     retain(scope, payload.type(), subject);
     publishUnlisted(scope, subject, payload);
   }
@@ -83,7 +83,7 @@ final class ReferencePublications {
    * Publishes a changed payload without listing it in the roster. This gives a deleted object a
    * final value for nodes that do not support rosters.
    */
-  void publishUnlisted(Scope scope, Subject subject, Payload payload) {
+  void publishUnlisted(ReplicationScope scope, RecordSubjectId subject, Payload payload) {
     if (!payload.equals(builder.published(new SlotKey(scope, payload.type(), subject)))) {
       long publicationNumber =
           publicationNumbers.computeIfAbsent(scope, _ -> builder.publication(scope) + 1);
@@ -92,20 +92,21 @@ final class ReferencePublications {
   }
 
   /** Lists an existing record in the roster without checking its payload. */
-  void retain(Scope scope, RecordType type, Subject subject) {
-    live.computeIfAbsent(scope, _ -> new TreeSet<>()).add(LiveRecordRosters.hash(type, subject));
+  void retain(ReplicationScope scope, RecordType type, RecordSubjectId subject) {
+    live.computeIfAbsent(scope, _ -> new TreeSet<>())
+        .add(LiveRecordListsByWriter.hash(type, subject));
   }
 
   /** Publishes a revocation. Revocations are permanent and are not listed in rosters. */
-  void revoke(Subject subject, Revocation revocation) {
-    emit(new Published(new Scope.Fabric(), subject, builder.last().next(), revocation));
+  void revoke(RecordSubjectId subject, Revocation revocation) {
+    emit(new Published(new ReplicationScope.Fabric(), subject, builder.last().next(), revocation));
   }
 
   /**
    * Publishes the rosters that have changed. Call this method after all other records are
    * published.
    */
-  void publishRosters(Iterable<Scope> scopes) {
+  void publishRosters(Iterable<ReplicationScope> scopes) {
     scopes.forEach(scope -> {
       var alive = live.getOrDefault(scope, new TreeSet<>());
       long number = builder.publication(scope);
@@ -122,7 +123,7 @@ final class ReferencePublications {
    * go to the other set of slots, so that a node that has received only some of them still has the
    * complete previous roster.
    */
-  private void publishRoster(Scope scope, PublishedRoster before, List<Roster> slices) {
+  private void publishRoster(ReplicationScope scope, PublishedRoster before, List<Roster> slices) {
     boolean inPlace = slices.size() == 1 && before.slices().size() <= 1;
     var slots = inPlace ? before.slots() : before.slots().other();
     for (var slice : slices) {
@@ -135,13 +136,13 @@ final class ReferencePublications {
    * Returns the current roster of the scope, which is the more recently published of its two
    * rosters.
    */
-  private PublishedRoster currentRoster(Scope scope) {
+  private PublishedRoster currentRoster(ReplicationScope scope) {
     var even = currentRoster(scope, RosterSlots.FIRST);
     var odd = currentRoster(scope, RosterSlots.SECOND);
     return odd.publication() > even.publication() ? odd : even;
   }
 
-  private PublishedRoster currentRoster(Scope scope, RosterSlots slots) {
+  private PublishedRoster currentRoster(ReplicationScope scope, RosterSlots slots) {
     var slices = new ArrayList<Roster>();
     int count = 1;
     for (int i = 0; i < count; i++) {
@@ -166,7 +167,7 @@ final class ReferencePublications {
     return slices;
   }
 
-  private Subject subject(RosterSlots slots, int slice) {
-    return new Subject(cluster, slice == 0 ? slots.name : slots.name + ":" + slice);
+  private RecordSubjectId subject(RosterSlots slots, int slice) {
+    return new RecordSubjectId(cluster, slice == 0 ? slots.name : slots.name + ":" + slice);
   }
 }

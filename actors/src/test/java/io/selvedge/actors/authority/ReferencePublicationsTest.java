@@ -9,9 +9,9 @@ import io.selvedge.actors.authority.AuthorityEvent.Published;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.Roster;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which slots the reference authority uses for rosters that have several slices. */
 class ReferencePublicationsTest {
-  private static final Scope LINE = new Scope.OfCommunity("line");
-  private static final Subject SUBJECT = subject("community:line");
+  private static final ReplicationScope LINE = new ReplicationScope.OfCommunity("line");
+  private static final RecordSubjectId SUBJECT = subject("community:line");
 
   private final AuthorityStateBuilder builder =
       AuthorityStateBuilder.of(new AuthorityState.Empty());
@@ -89,11 +89,11 @@ class ReferencePublicationsTest {
         .toList();
   }
 
-  private static Set<Subject> subjects(List<Published> rosters) {
+  private static Set<RecordSubjectId> subjects(List<Published> rosters) {
     return rosters.stream().map(Published::subject).collect(Collectors.toSet());
   }
 
-  private static Subject subject(String uid) {
-    return new Subject("beijing", uid);
+  private static RecordSubjectId subject(String uid) {
+    return new RecordSubjectId("beijing", uid);
   }
 }

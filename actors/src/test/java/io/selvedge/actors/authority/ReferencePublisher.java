@@ -8,10 +8,10 @@ import io.selvedge.actors.authority.AuthorityState.Created;
 import io.selvedge.actors.authority.ReferenceAuthority.Decision;
 import io.selvedge.actors.authority.ReferenceAuthority.DesiredState;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
@@ -21,8 +21,8 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -145,7 +145,7 @@ final class ReferencePublisher {
   }
 
   private void publishSettings() {
-    var connectors = new TreeMap<Subject, List<IpAddress>>();
+    var connectors = new TreeMap<RecordSubjectId, List<IpAddress>>();
     intent
         .fabric()
         .connectors()
@@ -156,7 +156,7 @@ final class ReferencePublisher {
           }
         });
     publications.publish(
-        new Scope.Fabric(),
+        new ReplicationScope.Fabric(),
         subject("fabric"),
         new FabricSettings(
             state.cluster(),
@@ -165,9 +165,9 @@ final class ReferencePublisher {
             state.fabricCidr(),
             connectors,
             MTU,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false));
   }
 
@@ -183,7 +183,7 @@ final class ReferencePublisher {
       }
       var subject = subject(uid);
       var last = builder.grant(subject);
-      var scope = new Scope.OfNode(subject);
+      var scope = new ReplicationScope.OfNode(subject);
       switch (keys.of(name, last)) {
         case GrantableKeys.Keys(var pair) -> {
           var memberships = communities.getOrDefault(name, new TreeSet<>());
@@ -204,7 +204,7 @@ final class ReferencePublisher {
       NodeIntent node,
       IpAddress address,
       SortedSet<String> communities,
-      SortedSet<Subject> backbone,
+      SortedSet<RecordSubjectId> backbone,
       Registration keys) {
     return new NodeGrant(
         node.name(),
@@ -219,7 +219,7 @@ final class ReferencePublisher {
         backbone,
         keys.recordKey(),
         keys.ikeKey(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 
@@ -238,8 +238,8 @@ final class ReferencePublisher {
     return names;
   }
 
-  private SortedSet<Subject> subjects(Collection<String> names) {
-    var subjects = new TreeSet<Subject>();
+  private SortedSet<RecordSubjectId> subjects(Collection<String> names) {
+    var subjects = new TreeSet<RecordSubjectId>();
     for (var name : names) {
       String uid = present.get(name);
       if (uid != null) {
@@ -251,7 +251,7 @@ final class ReferencePublisher {
 
   private void publishCommunities() {
     for (var community : intent.communities().values()) {
-      var members = new TreeSet<Subject>();
+      var members = new TreeSet<RecordSubjectId>();
       for (var member : community.members()) {
         String uid = present.get(member.substring(member.indexOf('.') + 1));
         if (uid == null || !member.startsWith(state.cluster() + ".")) {
@@ -264,28 +264,28 @@ final class ReferencePublisher {
         }
       }
       publications.publish(
-          new Scope.OfCommunity(community.name()),
+          new ReplicationScope.OfCommunity(community.name()),
           subject("community:" + community.name()),
           new Community(community.name(), members));
     }
     for (var payload : state.published().values()) {
       if (payload instanceof Community(var name, _) && !intent.communities().containsKey(name)) {
         publications.publishUnlisted(
-            new Scope.OfCommunity(name),
+            new ReplicationScope.OfCommunity(name),
             subject("community:" + name),
             new Community(name, new TreeSet<>()));
       }
     }
   }
 
-  private Subject subject(String uid) {
-    return new Subject(state.cluster(), uid);
+  private RecordSubjectId subject(String uid) {
+    return new RecordSubjectId(state.cluster(), uid);
   }
 
   /** Selects the backbone tunnels from scratch. */
   static Map<String, SortedSet<String>> backbone(Collection<NodeIntent> nodes) {
     var byName = new TreeMap<String, NodeIntent>();
     nodes.forEach(node -> byName.put(node.name(), node));
-    return new BackboneTunnelSelector().update(PersistentSortedMap.copyOf(byName));
+    return new GossipBackboneTunnelSelector().update(PersistentSortedMap.copyOf(byName));
   }
 }

@@ -13,9 +13,10 @@ import io.selvedge.actors.publication.RecordOwnerResolver;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.actors.site.SiteEvent;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ClusterSetMembership;
@@ -27,13 +28,12 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotIndex;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
 import java.time.Instant;
@@ -103,17 +103,17 @@ public final class SampleJournals {
    * tunnel to {@code uid-3} is relayed.
    */
   static Batch relayed(long first, int count) {
-    var reports = new ArrayList<TimestampedReport>();
+    var reports = new ArrayList<TimestampedAuditReport>();
     for (long number = first; number < first + count; number++) {
       reports.add(
-          new TimestampedReport(
+          new TimestampedAuditReport(
               Instant.parse("2026-11-22T10:15:30Z"),
               new HybridTimestamp(number, 0),
               new Report.Tunnel(
-                  Subject.parse("beijing/uid-3"),
+                  RecordSubjectId.parse("beijing/uid-3"),
                   TunnelStage.RELAYED,
                   PathKind.RELAY,
-                  ReportCause.of("relay at once"))));
+                  AuditEventCause.of("relay at once"))));
     }
     return new Batch(1, 1, first, reports);
   }
@@ -145,7 +145,7 @@ public final class SampleJournals {
             new TreeSet<>(),
             false,
             0,
-            AddressTranslation.NONE),
+            ClusterCidrTranslation.NONE),
         new ClusterSetMembership(
             "wuhan", keys.recordKey(), true, new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), 0),
         new MemberClusterProfile(

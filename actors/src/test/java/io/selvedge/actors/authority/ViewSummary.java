@@ -5,10 +5,10 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Collection;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,7 +24,7 @@ record ViewSummary(
     SortedMap<String, String> communities,
     TreeSet<RecordPublicKey> revoked) {
   static ViewSummary of(Collection<DecodedRecord> all, RecordPublicKey authority) {
-    var latest = new TreeMap<RecordSlot, DecodedRecord>();
+    var latest = new TreeMap<RecordSlotKey, DecodedRecord>();
     var revoked = new TreeSet<RecordPublicKey>();
     for (var decoded : all) {
       latest.merge(decoded.header().slot(), decoded, ViewSummary::newer);
@@ -32,8 +32,8 @@ record ViewSummary(
         revoked.add(key);
       }
     }
-    var view = View.of(latest.values(), authority);
-    var names = new TreeMap<Subject, String>();
+    var view = TrustedFabricView.of(latest.values(), authority);
+    var names = new TreeMap<RecordSubjectId, String>();
     view.grants().forEach((subject, grant) -> names.put(subject, grant.payload().name()));
     var grants = new TreeMap<String, String>();
     view.grants()
@@ -63,7 +63,7 @@ record ViewSummary(
     return one.header().version().compareTo(other.header().version()) > 0 ? one : other;
   }
 
-  private static String describe(NodeGrant grant, SortedMap<Subject, String> names) {
+  private static String describe(NodeGrant grant, SortedMap<RecordSubjectId, String> names) {
     return "%s %s %s %s %s %s %s"
         .formatted(
             grant.roles(),
@@ -80,7 +80,7 @@ record ViewSummary(
    * as {@code ?}.
    */
   private static TreeSet<String> nodeNames(
-      Collection<Subject> subjects, SortedMap<Subject, String> names) {
+      Collection<RecordSubjectId> subjects, SortedMap<RecordSubjectId, String> names) {
     var nodeNames = new TreeSet<String>();
     subjects.forEach(subject -> nodeNames.add(names.getOrDefault(subject, "?")));
     return nodeNames;

@@ -17,7 +17,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import java.nio.file.Path;
@@ -36,7 +36,8 @@ class EntityBehaviorTest {
     var node = FabricFixture.of(1).desiredState().intent().nodes().values().iterator().next();
     var spec = new NodeSpec(node, 1, null, new TreeSet<>(), new TreeSet<>());
     var sent = new CopyOnWriteArrayList<CommandEnvelope>();
-    try (var journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
+    try (var journal =
+        JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("c1"))) {
       var kit =
           ActorTestKit.create(
               ConfigFactory.parseString("akka.actor.provider = local")

@@ -21,9 +21,9 @@ import io.selvedge.actors.entity.EntityCommand;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.entity.PublishedRecords;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.KeyOwnerIndex;
@@ -32,14 +32,14 @@ import io.selvedge.actors.policy.PolicyDigests;
 import io.selvedge.actors.serialization.EventExamples;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
@@ -61,7 +61,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class EntityMessageTest {
   private static final Instant AT = Instant.parse("2026-11-22T10:15:30.125Z");
-  private static final Subject EDGE = new Subject("beijing", "uid-1");
+  private static final RecordSubjectId EDGE = new RecordSubjectId("beijing", "uid-1");
   private static final ActorTestKit KIT =
       ActorTestKit.create(
           ConfigFactory.parseString("selvedge.sharding.hmac-key = \"5e5e\"")
@@ -78,7 +78,7 @@ class EntityMessageTest {
   static Stream<EntityCommand> commands() {
     var reports =
         EventExamples.reports().stream()
-            .map(report -> new TimestampedReport(AT, new HybridTimestamp(7, 1), report))
+            .map(report -> new TimestampedAuditReport(AT, new HybridTimestamp(7, 1), report))
             .toList();
     var origin =
         new TunnelReportMetadata(EDGE, new ReportId(1, 2), AT, new HybridTimestamp(7, 1), AT);
@@ -96,14 +96,14 @@ class EntityMessageTest {
             EDGE,
             List.of(
                 new TunnelEvent.StageChanged(
-                    TunnelStage.MOVED, PathKind.LAN, ReportCause.of("a rule"), origin))));
+                    TunnelStage.MOVED, PathKind.LAN, AuditEventCause.of("a rule"), origin))));
   }
 
   @Test
   void roundTripsQueriesAndTheirResults() {
     var replyTo = KIT.<QueryReply>createTestProbe().ref();
     var results =
-        Map.<EntityQuery<?>, QueryResult>of(
+        Map.<EntityQuery<?>, EntityQueryResult>of(
             new PublishedRecords.PageQuery(0),
             new PublishedRecords(List.of(), 0),
             FabricInventorySnapshot.PageQuery.FIRST,

@@ -15,7 +15,7 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEntity;
@@ -407,7 +407,8 @@ class IntentReconcilerTest {
     }
 
     @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+    public <R extends EntityQueryResult> CompletionStage<R> ask(
+        EntityId entity, EntityQuery<R> query) {
       return entities
           .ask(entity, query)
           .thenApply(result -> {

@@ -17,13 +17,13 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.behavior.EntityMessage.CommandRequest;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.entity.Entity;
 import io.selvedge.actors.entity.EntityCommand;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
 import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.entity.EventSourcedEntity;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,7 +55,7 @@ class JournalBatchingTest {
   private static final AtomicInteger QUEUED_WRITES = new AtomicInteger();
   private static volatile Future<Boolean> gate = Future.successful(true);
 
-  private Journal journal;
+  private JournalDatabase journal;
   private ActorTestKit kit;
   private TestProbe<CommandReply> replies;
 
@@ -88,15 +88,15 @@ class JournalBatchingTest {
   }
 
   /** An entity that persists one event for each command. */
-  private record Counting() implements Entity<EntityCommand, String, String> {
+  private record Counting() implements EventSourcedEntity<EntityCommand, String, String> {
     @Override
     public String empty() {
       return "";
     }
 
     @Override
-    public EntityDecision<String> decide(String state, EntityCommand command) {
-      return new EntityDecision<>(List.of("x"), List.of(), List.of());
+    public EntityCommandResult<String> decide(String state, EntityCommand command) {
+      return new EntityCommandResult<>(List.of("x"), List.of(), List.of());
     }
 
     @Override
@@ -107,7 +107,7 @@ class JournalBatchingTest {
 
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
-    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+    journal = JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
     kit =
         ActorTestKit.create(
             ConfigFactory.parseString(

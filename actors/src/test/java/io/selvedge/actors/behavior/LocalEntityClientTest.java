@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.FabricFixture;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.SignedRecord;
@@ -39,7 +39,7 @@ class LocalEntityClientTest extends EntityClientContract {
 
   private long countFabricEntityWrites(String name) throws Exception {
     var settings = TestJournals.file(directory.resolve(name));
-    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"))) {
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("cloud"))) {
       return ReconcilerFixtures.count(
           journal,
           "SELECT count(DISTINCT write_timestamp) FROM event_journal WHERE persistence_id LIKE"
@@ -50,7 +50,7 @@ class LocalEntityClientTest extends EntityClientContract {
   @Override
   RunResult run(String name, FabricFixture fabric, List<SignedRecord> stored) throws Exception {
     var settings = TestJournals.file(directory.resolve(name));
-    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("cloud"));
         var entities = new LocalEntityClient(journal, new EntityFactory("beijing", SIGNER))) {
       var reconciler = new IntentReconciler(entities, "beijing", new Random(1));
       reconciler.recoverRecords(stored);

@@ -14,7 +14,7 @@ import io.selvedge.actors.entity.EntityDefinition;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
-import io.selvedge.actors.entity.QueryResult;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.model.Problem;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.ArrayDeque;
@@ -79,7 +79,8 @@ final class MessageSizeRecorder implements EntityClient {
   }
 
   @Override
-  public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+  public <R extends EntityQueryResult> CompletionStage<R> ask(
+      EntityId entity, EntityQuery<R> query) {
     recordSize(query.getClass(), new QueryRequest(query, replyTo));
     var result = answer(factory.of(entity), entity, query);
     recordSize(result.getClass(), new QueryReply(result));
@@ -111,7 +112,7 @@ final class MessageSizeRecorder implements EntityClient {
     return new CommandReply(decided, decision.problems(), decision.outgoing(), receipt);
   }
 
-  private <C extends EntityCommand, E, S> QueryResult answer(
+  private <C extends EntityCommand, E, S> EntityQueryResult answer(
       EntityDefinition<C, E, S> definition, EntityId id, EntityQuery<?> query) {
     return definition.entity().query(state(definition, id), query);
   }

@@ -18,13 +18,14 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.serialization.JournalJacksonModule;
 import io.selvedge.actors.sharding.AuthoritySharding;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
@@ -33,17 +34,16 @@ import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.ReportMessage.Batch;
@@ -132,9 +132,10 @@ class MessageSizeTest {
    */
   private static List<SignedRecord> recordsToRecover(List<SignedRecord> published) {
     return Stream.concat(
-            published.stream().filter(record -> !(record.scope() instanceof Scope.OfNode)),
             published.stream()
-                .filter(record -> record.scope() instanceof Scope.OfNode)
+                .filter(record -> !(record.scope() instanceof ReplicationScope.OfNode)),
+            published.stream()
+                .filter(record -> record.scope() instanceof ReplicationScope.OfNode)
                 .limit(NODES / 10))
         .toList();
   }
@@ -153,15 +154,15 @@ class MessageSizeTest {
    * length.
    */
   private static void report(MessageSizeRecorder entities) {
-    var node = new Subject("beijing", uid(NODES)).toString();
+    var node = new RecordSubjectId("beijing", uid(NODES)).toString();
     var at = Instant.EPOCH;
     entities.send(
         new CommandEnvelope(node, new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), at)));
-    var cause = ReportCause.of("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
-    var peer = new Subject("beijing", uid(NODES + 1));
+    var cause = AuditEventCause.of("雨".repeat(240), Collections.nCopies(4, "雨".repeat(240)));
+    var peer = new RecordSubjectId("beijing", uid(NODES + 1));
     for (int number = 1; number <= 129; number++) {
       var report = new Report.Tunnel(peer, TunnelStage.MOVED, PathKind.DIRECT, cause);
-      var reported = new TimestampedReport(at, new HybridTimestamp(number, 0), report);
+      var reported = new TimestampedAuditReport(at, new HybridTimestamp(number, 0), report);
       var batch = new Batch(1, 1, number, List.of(reported));
       entities.send(new CommandEnvelope(node, new NodeCommand.AcceptReports(batch, at)));
       entities.disconnect(EntityKind.TUNNEL);
@@ -199,9 +200,9 @@ class MessageSizeTest {
             new TreeMap<>(),
             new TreeSet<>(List.of(pool)),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     return new IntentReconciler.DesiredState(
         new Intent(fabric, nodes, communities, services, ClusterSetIntent.NONE, PolicyIntent.EMPTY),
@@ -219,14 +220,14 @@ class MessageSizeTest {
     return new NodeIntent(
         name,
         number % 2 == 0 ? uid(number) : "",
-        new TreeSet<>(List.of(Role.EDGE)),
+        new TreeSet<>(List.of(NodeRole.EDGE)),
         "site" + number / 10,
         "cn-north-1a",
         "cn-north-1",
         new TreeSet<>(),
         List.of(),
         new TreeSet<>(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 

@@ -16,9 +16,9 @@ import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.PolicyEntityIds;
-import io.selvedge.actors.entity.QueryResult;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyAdded;
@@ -28,6 +28,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
@@ -35,7 +36,6 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Role;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
@@ -104,7 +104,7 @@ class PolicyReconcilerTest {
     assertThat(
             Objects.requireNonNull(desired(FABRIC, PolicyIntent.EMPTY).intent().nodes().get(CLOUD))
                 .roles())
-        .doesNotContain(Role.EDGE);
+        .doesNotContain(NodeRole.EDGE);
     apply(intent(1, "a", CLOUD, "web"));
     var records = new ArrayList<SignedRecord>();
     for (int i = 0; i < 100; i++) {
@@ -169,7 +169,7 @@ class PolicyReconcilerTest {
           }
 
           @Override
-          public <R extends QueryResult> CompletionStage<R> ask(
+          public <R extends EntityQueryResult> CompletionStage<R> ask(
               EntityId entity, EntityQuery<R> query) {
             return entities.ask(entity, query);
           }
@@ -360,7 +360,7 @@ class PolicyReconcilerTest {
     var factory = new EntityFactory("beijing", SIGNER);
     var desired = desired(FABRIC, PolicyIntent.EMPTY);
     List<SignedRecord> before;
-    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("cloud"));
         var local = new LocalEntityClient(journal, factory)) {
       var first = reconciler(local);
       first.reconcile(desired);
@@ -382,7 +382,7 @@ class PolicyReconcilerTest {
                 .isLessThanOrEqualTo(4);
           });
     }
-    try (var journal = Journal.open(settings, TestJournals.singleNode("cloud"));
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("cloud"));
         var local = new LocalEntityClient(journal, factory)) {
       var second = reconciler(local);
       second.reconcilePolicies(desired, false, now.plusSeconds(5));

@@ -5,7 +5,7 @@ package io.selvedge.actors.behavior;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.ReferenceAuthority;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.model.Payload;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
@@ -39,12 +39,12 @@ public final class ReconcilerFixtures {
         .toList();
   }
 
-  static long countEvents(Journal journal) throws SQLException {
+  static long countEvents(JournalDatabase journal) throws SQLException {
     return count(
         journal, "SELECT count(*) FROM event_journal WHERE persistence_id NOT LIKE '/sharding%'");
   }
 
-  static long count(Journal journal, String sql) throws SQLException {
+  static long count(JournalDatabase journal, String sql) throws SQLException {
     try (var connection = journal.reads().getConnection();
         var statement = connection.createStatement();
         var rows = statement.executeQuery(sql)) {

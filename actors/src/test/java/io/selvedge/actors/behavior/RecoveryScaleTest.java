@@ -5,19 +5,19 @@ package io.selvedge.actors.behavior;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.AckedCommandCache;
+import io.selvedge.actors.authority.AckedDesiredStateCache;
 import io.selvedge.actors.authority.CheapSigner;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.authority.InMemoryAuthority;
-import io.selvedge.actors.authority.IntentCommandRouter;
-import io.selvedge.actors.authority.IntentCommandRouterCache;
+import io.selvedge.actors.authority.IntentToCommandsTranslator;
+import io.selvedge.actors.authority.IntentTranslationCache;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
-import io.selvedge.actors.persistence.Journal;
 import io.selvedge.actors.persistence.JournalBackups;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.serialization.EventRowCodec;
@@ -25,21 +25,21 @@ import io.selvedge.actors.sharding.CloudNode;
 import io.selvedge.actors.sharding.CloudNodeLocation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -111,14 +111,14 @@ class RecoveryScaleTest {
   }
 
   private interface EntityAction {
-    void run(EntityClient entities, Set<Subject> granted) throws Exception;
+    void run(EntityClient entities, Set<RecordSubjectId> granted) throws Exception;
   }
 
   private void withCloudNode(JournalSettings settings, EntityAction action) throws Exception {
-    var granted = ConcurrentHashMap.<Subject>newKeySet();
-    try (var journal = Journal.open(settings, location.modeCheck())) {
+    var granted = ConcurrentHashMap.<RecordSubjectId>newKeySet();
+    try (var journal = JournalDatabase.open(settings, location.modeCheck())) {
       var entities =
-          new ShardedEntities(
+          new ShardedEntityClient(
               journal,
               new EntityFactory("beijing", SIGNER),
               records -> collectGranted(records, granted));
@@ -133,7 +133,7 @@ class RecoveryScaleTest {
     }
   }
 
-  private static void collectGranted(List<SignedRecord> records, Set<Subject> granted) {
+  private static void collectGranted(List<SignedRecord> records, Set<RecordSubjectId> granted) {
     records.stream()
         .map(SignedRecord::header)
         .filter(header -> RecordType.NODE_GRANT.equals(header.type()))
@@ -141,7 +141,7 @@ class RecoveryScaleTest {
   }
 
   private static CompletableFuture<?> query(EntityClient entities, int node) {
-    var id = new EntityId(EntityKind.NODE, new Subject("beijing", "u" + node).toString());
+    var id = new EntityId(EntityKind.NODE, new RecordSubjectId("beijing", "u" + node).toString());
     return entities.ask(id, new PublishedRecords.PageQuery(0)).toCompletableFuture();
   }
 
@@ -169,7 +169,8 @@ class RecoveryScaleTest {
       keys.put("n" + node, keys(node));
     }
     var router =
-        new IntentCommandRouter(intent(), keys, new TreeSet<>(), new IntentCommandRouterCache());
+        new IntentToCommandsTranslator(
+            intent(), keys, new TreeSet<>(), new IntentTranslationCache());
     int before;
     do {
       before = authority.eventCount();
@@ -182,7 +183,10 @@ class RecoveryScaleTest {
       authority
           .directory()
           .ifPresent(directory ->
-              router.route(directory, new AckedCommandCache()).outgoing().forEach(authority::send));
+              router
+                  .route(directory, new AckedDesiredStateCache())
+                  .outgoing()
+                  .forEach(authority::send));
       authority.settle();
     } while (authority.eventCount() > before);
 
@@ -201,14 +205,14 @@ class RecoveryScaleTest {
           new NodeIntent(
               "n" + node,
               "u" + node,
-              new TreeSet<>(Set.of(Role.EDGE)),
+              new TreeSet<>(Set.of(NodeRole.EDGE)),
               "site" + node / 10,
               "",
               "",
               new TreeSet<>(),
               List.of(),
               new TreeSet<>(),
-              CloudToEdgeAccess.PODS_ONLY,
+              CloudToEdgeAccessSettings.PODS_ONLY,
               0));
     }
     var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
@@ -220,9 +224,9 @@ class RecoveryScaleTest {
             new TreeMap<>(),
             new TreeSet<>(Set.of(pool)),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false),
         nodes,
         new TreeMap<>(),

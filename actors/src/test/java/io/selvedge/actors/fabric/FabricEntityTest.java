@@ -4,7 +4,7 @@ package io.selvedge.actors.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAddressAllocation;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
@@ -13,13 +13,13 @@ import io.selvedge.actors.command.FabricCommand;
 import io.selvedge.actors.command.FabricCommand.Allocate;
 import io.selvedge.actors.command.FabricCommand.ApplyIntent;
 import io.selvedge.actors.command.NodeCommand;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.PodPool;
 import java.time.Duration;
@@ -96,11 +96,11 @@ class FabricEntityTest {
     assertThat(took).isLessThan(Duration.ofSeconds(60));
   }
 
-  private NodeAllocation allocationOf(int node) {
+  private NodeAddressAllocation allocationOf(int node) {
     return allocated(node, claim(node));
   }
 
-  private NodeAllocation allocated(int node, NodeAllocationRequest claim) {
+  private NodeAddressAllocation allocated(int node, NodeAllocationRequest claim) {
     var answer = (NodeCommand.ConfirmAllocation) answer(node, claim);
     assertThat(answer.claim()).isEqualTo(claim);
     return answer.allocation();
@@ -114,7 +114,7 @@ class FabricEntityTest {
     return decide(allocate(node, claim)).outgoing().getFirst().command();
   }
 
-  private EntityDecision<FabricEvent> decide(FabricCommand command) {
+  private EntityCommandResult<FabricEvent> decide(FabricCommand command) {
     var decision = entity.decide(state, command);
     for (var event : decision.events()) {
       state = entity.evolve(state, event);
@@ -173,9 +173,9 @@ class FabricEntityTest {
             new TreeMap<>(),
             podPools,
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false),
         uids,
         removed,

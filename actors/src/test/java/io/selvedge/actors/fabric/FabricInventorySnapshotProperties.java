@@ -4,7 +4,7 @@ package io.selvedge.actors.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.actors.allocation.AllocationTable;
+import io.selvedge.actors.allocation.NodeAddressAllocationTable;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricState.Initialized;
@@ -20,7 +20,7 @@ class FabricInventorySnapshotProperties {
   private static final Initialized EMPTY_FABRIC =
       new Initialized(
           "beijing",
-          new AllocationTable(Cidr.parse("100.71.0.0/16")),
+          new NodeAddressAllocationTable(Cidr.parse("100.71.0.0/16")),
           PublishedRecordVersions.EMPTY.inEpoch(1));
 
   @Property(tries = 200)

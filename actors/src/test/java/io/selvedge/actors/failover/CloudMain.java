@@ -3,9 +3,9 @@
 package io.selvedge.actors.failover;
 
 import io.selvedge.actors.authority.EntityFactory;
-import io.selvedge.actors.behavior.ShardedEntities;
+import io.selvedge.actors.behavior.ShardedEntityClient;
 import io.selvedge.actors.entity.EntityKind;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.persistence.PersistenceIds;
@@ -77,7 +77,7 @@ final class CloudMain {
     var journal = open(JournalSettings.parse(arguments[3], arguments[4], directory), location);
     var keys = RecordKeyPair.fromPem(Files.readString(directory.resolve(KEY_FILE)));
     var entities =
-        new ShardedEntities(
+        new ShardedEntityClient(
             journal,
             new EntityFactory(FABRIC, new RecordSigner(keys.privateKey(), keys.recordKey())),
             records ->
@@ -97,10 +97,10 @@ final class CloudMain {
   }
 
   /** Opens the journal, retrying until it succeeds, as a real cloud node does. */
-  private static Journal open(JournalSettings settings, CloudNodeLocation location) {
+  private static JournalDatabase open(JournalSettings settings, CloudNodeLocation location) {
     while (true) {
       try {
-        return Journal.open(settings, location.modeCheck());
+        return JournalDatabase.open(settings, location.modeCheck());
       } catch (JournalException notYet) {
         System.out.println(location.address() + ": " + notYet.getMessage());
       }

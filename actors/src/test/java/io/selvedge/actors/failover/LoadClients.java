@@ -10,12 +10,12 @@ import io.selvedge.actors.behavior.ReconcilerFixtures;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityQuery;
+import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.actors.entity.IntentVersion;
-import io.selvedge.actors.entity.QueryResult;
 import io.selvedge.actors.persistence.PersistenceIds;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.model.Payload.Community;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.time.Duration;
 import java.util.Random;
 import java.util.SortedSet;
@@ -117,11 +117,11 @@ final class LoadClients {
       }
     }
 
-    private static SortedSet<Subject> members(long revision) {
-      var members = new TreeSet<Subject>();
+    private static SortedSet<RecordSubjectId> members(long revision) {
+      var members = new TreeSet<RecordSubjectId>();
       for (int bit = 0; bit < REVISION_BITS; bit++) {
         if ((revision >> bit & 1) == 1) {
-          members.add(new Subject(CloudMain.FABRIC, "member" + bit));
+          members.add(new RecordSubjectId(CloudMain.FABRIC, "member" + bit));
         }
       }
       return members;
@@ -165,7 +165,8 @@ final class LoadClients {
     }
 
     @Override
-    public <R extends QueryResult> CompletionStage<R> ask(EntityId entity, EntityQuery<R> query) {
+    public <R extends EntityQueryResult> CompletionStage<R> ask(
+        EntityId entity, EntityQuery<R> query) {
       return entities.ask(entity, query);
     }
   }

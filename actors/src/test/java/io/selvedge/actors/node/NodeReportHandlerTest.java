@@ -11,19 +11,19 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.CommandEnvelope;
-import io.selvedge.actors.entity.EntityDecision;
+import io.selvedge.actors.entity.EntityCommandResult;
 import io.selvedge.actors.entity.ReportId;
 import io.selvedge.actors.node.NodeEvent.EpochOpened;
 import io.selvedge.actors.node.NodeEvent.Reported;
 import io.selvedge.actors.node.NodeEvent.ReportsLost;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
@@ -41,13 +41,13 @@ import org.junit.jupiter.api.Test;
  * entities.
  */
 class NodeReportHandlerTest {
-  private static final Subject NODE = Subject.parse("beijing/uid-1");
-  private static final Subject PEER = Subject.parse("beijing/uid-2");
+  private static final RecordSubjectId NODE = RecordSubjectId.parse("beijing/uid-1");
+  private static final RecordSubjectId PEER = RecordSubjectId.parse("beijing/uid-2");
   private static final Instant AT = Instant.parse("2026-11-22T10:15:30Z");
   private static final Instant RECEIVED = AT.plusSeconds(1);
   private static final Report EMPTY_INVENTORY =
       new Report.PlannedPeerRange(null, new TreeSet<>(), true);
-  private static final Report STARTED = new Report.Started(ReportCause.of("a rule"));
+  private static final Report STARTED = new Report.Started(AuditEventCause.of("a rule"));
 
   private final NodeEntity entity =
       new NodeEntity(NODE, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));
@@ -141,9 +141,9 @@ class NodeReportHandlerTest {
     var impossible =
         List.of(
             NODE,
-            new Subject("beijing", "a|b"),
-            new Subject("beijing", "a\u0000"),
-            new Subject("beijing", "x".repeat(300)));
+            new RecordSubjectId("beijing", "a|b"),
+            new RecordSubjectId("beijing", "a\u0000"),
+            new RecordSubjectId("beijing", "x".repeat(300)));
     submit(1, 1, impossible.stream().map(NodeReportHandlerTest::tunnel).toArray(Report[]::new));
     assertThat(state.retained().unacked()).isEmpty();
     assertThat(state.retained().inbox().lastAccepted(1)).isEqualTo(impossible.size());
@@ -174,7 +174,7 @@ class NodeReportHandlerTest {
         1,
         1,
         IntStream.range(0, 100)
-            .mapToObj(peer -> tunnel(new Subject("beijing", "peer-" + peer)))
+            .mapToObj(peer -> tunnel(new RecordSubjectId("beijing", "peer-" + peer)))
             .toArray(Report[]::new));
     assertThat(acknowledgeAll(entity.outstanding(state))).isEqualTo(100);
 
@@ -223,26 +223,26 @@ class NodeReportHandlerTest {
     return decide(new NodeCommand.AcceptReports(batch(base, first, reports), RECEIVED)).events();
   }
 
-  private EntityDecision<NodeEvent> decide(NodeCommand command) {
+  private EntityCommandResult<NodeEvent> decide(NodeCommand command) {
     var decision = entity.decide(state, command);
     decision.events().forEach(event -> state = entity.evolve(state, event));
     return decision;
   }
 
   private static Batch batch(long base, long first, Report... reports) {
-    var all = new ArrayList<io.selvedge.model.TimestampedReport>();
+    var all = new ArrayList<io.selvedge.model.TimestampedAuditReport>();
     for (int i = 0; i < reports.length; i++) {
       all.add(reported(first + i, reports[i]));
     }
     return new Batch(1, base, first, all);
   }
 
-  private static io.selvedge.model.TimestampedReport reported(long number, Report report) {
-    return new io.selvedge.model.TimestampedReport(AT, new HybridTimestamp(number, 0), report);
+  private static io.selvedge.model.TimestampedAuditReport reported(long number, Report report) {
+    return new io.selvedge.model.TimestampedAuditReport(AT, new HybridTimestamp(number, 0), report);
   }
 
-  private static Report tunnel(Subject peer) {
+  private static Report tunnel(RecordSubjectId peer) {
     return new Report.Tunnel(
-        peer, TunnelStage.REKEYED, PathKind.DIRECT, ReportCause.of("new keys"));
+        peer, TunnelStage.REKEYED, PathKind.DIRECT, AuditEventCause.of("new keys"));
   }
 }

@@ -15,8 +15,8 @@ import io.selvedge.actors.backup.BackupReader;
 import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.serialization.BackupRestoreEventAppender;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.actors.serialization.RestoreEpochAppender;
 import io.selvedge.model.Bytes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -89,7 +89,7 @@ abstract class BackupContract {
   void exportsWhileJournalIsInUse() throws Exception {
     var from = from(directory.resolve("from"));
     fill(from, sampleHistory());
-    try (var journal = Journal.open(from, modeCheck("c1"));
+    try (var journal = JournalDatabase.open(from, modeCheck("c1"));
         var connection = journal.reads().getConnection();
         var statement = connection.createStatement()) {
       statement.execute("UPDATE event_journal SET writer = 'during'");
@@ -145,7 +145,7 @@ abstract class BackupContract {
   void appendsNewEventsAfterImportedEvents() throws Exception {
     var to = to(directory.resolve("to"));
     fill(to, sampleHistory());
-    try (var journal = Journal.open(to, modeCheck("c1"));
+    try (var journal = JournalDatabase.open(to, modeCheck("c1"));
         var connection = journal.reads().getConnection();
         var statement = connection.createStatement()) {
       statement.execute(
@@ -168,7 +168,7 @@ abstract class BackupContract {
     fill(from, scenario.backup());
     var to = to(directory.resolve("to"));
     var events = new EventRowCodec(system());
-    var restored = new RestoreEpochAppender(reader(export(from)), events, HEADER.takenAt());
+    var restored = new BackupRestoreEventAppender(reader(export(from)), events, HEADER.takenAt());
     JournalBackups.restore(to, modeCheck("c1"), restored);
     var read =
         rows(export(to)).stream().map(row -> events.journaled((BackupRow.Event) row)).toList();

@@ -21,7 +21,7 @@ class H2CompactorTest {
     // RETENTION_TIME=0 replaces the 45 s for which H2 does not touch a new chunk.
     var url = "jdbc:h2:%s/journal;WRITE_DELAY=0;RETENTION_TIME=0".formatted(directory);
     try (var connection = DriverManager.getConnection(url)) {
-      Sql.update(
+      JdbcStatements.update(
           connection, "CREATE TABLE events (a VARCHAR UNIQUE, b VARCHAR UNIQUE, c VARCHAR UNIQUE)");
       var store = H2Compactor.storeOf(connection);
       var file = store.getFileStore();
@@ -46,13 +46,14 @@ class H2CompactorTest {
       long version = store.getCurrentVersion();
       compactor.step();
       assertThat(store.getCurrentVersion()).isEqualTo(version);
-      assertThat(Sql.query(connection, "SELECT count(*) FROM events", row -> row.getInt(1)))
+      assertThat(
+              JdbcStatements.query(connection, "SELECT count(*) FROM events", row -> row.getInt(1)))
           .containsExactly(2 * rows);
     }
   }
 
   private void insert(Connection connection) throws SQLException {
-    Sql.update(connection, "INSERT INTO events VALUES (?, ?, ?)", key(), key(), key());
+    JdbcStatements.update(connection, "INSERT INTO events VALUES (?, ?, ?)", key(), key(), key());
   }
 
   private String key() {

@@ -16,7 +16,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class H2JournalTest extends JournalContract {
+class H2JournalTest extends JournalDatabaseContract {
   @Override
   JournalSettings settings(Path directory) {
     return TestJournals.file(directory);
@@ -155,7 +155,7 @@ class H2JournalTest extends JournalContract {
 
       try (var connection = source.connect()) {
         for (int event = 0; event < 40; event++) {
-          Sql.update(
+          JdbcStatements.update(
               connection,
               "INSERT INTO event_journal (persistence_id, sequence_number, writer,"
                   + " event_ser_id, event_ser_manifest, event_payload)"
@@ -168,17 +168,19 @@ class H2JournalTest extends JournalContract {
     }
     try (var connection = source.connect()) {
       var sql = "SELECT sequence_number FROM event_journal ORDER BY ordering";
-      assertThat(Sql.query(connection, sql, row -> row.getLong(1))).hasSize(120).isSorted();
+      assertThat(JdbcStatements.query(connection, sql, row -> row.getLong(1)))
+          .hasSize(120)
+          .isSorted();
     }
   }
 
   private static long setting(Connection connection, String name) throws SQLException {
     var sql = "SELECT SETTING_VALUE FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = ?";
-    return Sql.query(connection, sql, row -> row.getLong(1), name).getFirst();
+    return JdbcStatements.query(connection, sql, row -> row.getLong(1), name).getFirst();
   }
 
-  private static Journal open(Path directory) throws JournalException {
-    return Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+  private static JournalDatabase open(Path directory) throws JournalException {
+    return JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
   }
 
   private static void writeInterrupted(DataSource database) {

@@ -32,7 +32,7 @@ class H2ToPostgresBackupTest extends BackupContract {
   @Test
   void rejectsImportWhileAuthorityIsRunning() throws Exception {
     var to = to(directory.resolve("to"));
-    try (var _ = Journal.open(to, TestJournals.singleNode("c1"))) {
+    try (var _ = JournalDatabase.open(to, TestJournals.singleNode("c1"))) {
       assertThatThrownBy(() -> fill(to, sampleHistory()))
           .isInstanceOfSatisfying(
               JournalException.class, rejected -> assertThat(rejected.isInUse()).isTrue());

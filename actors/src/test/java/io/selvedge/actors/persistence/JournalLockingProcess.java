@@ -35,7 +35,7 @@ final class JournalLockingProcess {
 
   public static void main(String[] arguments) throws Exception {
     var settings = new JournalSettings.H2(Path.of(arguments[0]));
-    try (var _ = Journal.open(settings, TestJournals.singleNode("other"))) {
+    try (var _ = JournalDatabase.open(settings, TestJournals.singleNode("other"))) {
       System.out.println(OPEN);
       // The read also returns when the parent exits, because the pipe is closed.
       var _ = System.in.read();

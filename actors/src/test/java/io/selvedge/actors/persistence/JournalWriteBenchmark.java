@@ -30,7 +30,7 @@ final class JournalWriteBenchmark {
   }
 
   private static void measure(String database, JournalSettings settings) throws Exception {
-    try (var journal = Journal.open(settings, TestJournals.singleNode("c1"))) {
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("c1"))) {
       var kit =
           ActorTestKit.create(
               journal
@@ -72,7 +72,7 @@ final class JournalWriteBenchmark {
   }
 
   /** Inserts rows directly into the journal table, committing after each batch. */
-  static void raw(Journal journal, int rows, int bytes) throws SQLException {
+  static void raw(JournalDatabase journal, int rows, int bytes) throws SQLException {
     try (var connection = journal.reads().getConnection();
         var insert =
             connection.prepareStatement(

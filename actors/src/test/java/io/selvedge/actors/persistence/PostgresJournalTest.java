@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("postgres")
 @SharesFixture("postgres")
-class PostgresJournalTest extends JournalContract {
+class PostgresJournalTest extends JournalDatabaseContract {
   @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
   @TempDir private Path directory;
@@ -47,7 +47,7 @@ class PostgresJournalTest extends JournalContract {
   @Test
   void abortsIdleTransactionThatBlocksAnotherWriter() throws Exception {
     var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
-    try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("c1"));
         var frozen = journal.reads().getConnection();
         var next = journal.reads().getConnection()) {
       frozen.setAutoCommit(false);
@@ -63,8 +63,8 @@ class PostgresJournalTest extends JournalContract {
   void letsOnlyOneOfTwoConcurrentNodesFormCluster() throws Exception {
     var settings = TestJournals.server(POSTGRES.newDatabase(), directory);
     var all = Set.of("c1", "c2", "c3");
-    try (var one = Journal.open(settings, TestJournals.of("c1", all));
-        var two = Journal.open(settings, TestJournals.of("c2", all));
+    try (var one = JournalDatabase.open(settings, TestJournals.of("c1", all));
+        var two = JournalDatabase.open(settings, TestJournals.of("c2", all));
         var connection = one.reads().getConnection();
         var reset = connection.createStatement();
         var threads = Executors.newFixedThreadPool(2)) {

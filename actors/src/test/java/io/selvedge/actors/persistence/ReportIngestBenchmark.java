@@ -7,13 +7,13 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage.Batch;
 import io.selvedge.wire.ReportMessage.OpenEpoch;
@@ -46,7 +46,7 @@ final class ReportIngestBenchmark {
   }
 
   private static void measure(String database, JournalSettings settings) throws Exception {
-    try (var journal = Journal.open(settings, TestJournals.singleNode("c1"));
+    try (var journal = JournalDatabase.open(settings, TestJournals.singleNode("c1"));
         var entities =
             new LocalEntityClient(journal, new EntityFactory("beijing", FabricFixture.signer()))) {
       report(entities, "warm", 2);
@@ -66,7 +66,7 @@ final class ReportIngestBenchmark {
   private static void report(LocalEntityClient entities, String prefix, int tunnelEvery) {
     var done = new ArrayList<CompletableFuture<Void>>();
     for (int n = 0; n < NODES; n++) {
-      var node = new Subject("beijing", prefix + n);
+      var node = new RecordSubjectId("beijing", prefix + n);
       var last =
           send(entities, node, new NodeCommand.OpenReportEpoch(new OpenEpoch(1, 0), Instant.now()));
       for (int b = 0; b < BATCHES; b++) {
@@ -89,7 +89,7 @@ final class ReportIngestBenchmark {
   }
 
   private static CompletionStage<ReportAck> send(
-      LocalEntityClient entities, Subject node, NodeCommand command) {
+      LocalEntityClient entities, RecordSubjectId node, NodeCommand command) {
     return entities
         .send(new CommandEnvelope(node.toString(), command))
         .thenApply(outcome -> {
@@ -101,13 +101,14 @@ final class ReportIngestBenchmark {
         });
   }
 
-  private static Batch batch(Subject node, long first, int tunnelEvery) {
-    var cause = ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
-    var reports = new ArrayList<TimestampedReport>();
+  private static Batch batch(RecordSubjectId node, long first, int tunnelEvery) {
+    var cause =
+        AuditEventCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
+    var reports = new ArrayList<TimestampedAuditReport>();
     for (int i = 0; i < BATCH_SIZE; i++) {
-      var peer = new Subject(node.cluster(), node.uid() + "-peer" + i % PEERS);
+      var peer = new RecordSubjectId(node.cluster(), node.uid() + "-peer" + i % PEERS);
       reports.add(
-          new TimestampedReport(
+          new TimestampedAuditReport(
               Instant.now(),
               new HybridTimestamp(first + i, 0),
               i % tunnelEvery == 1

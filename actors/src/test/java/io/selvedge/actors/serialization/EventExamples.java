@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.serialization;
 
-import io.selvedge.actors.allocation.NodeAllocation;
+import io.selvedge.actors.allocation.NodeAddressAllocation;
 import io.selvedge.actors.allocation.NodeAllocationRequest;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.CheapSigner;
@@ -22,32 +22,32 @@ import io.selvedge.actors.policy.UnsignedRecord;
 import io.selvedge.actors.publication.PublishedRecordVersions;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.actors.site.SiteEvent;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.List;
@@ -60,8 +60,8 @@ import org.pcollections.TreePMap;
 
 /** The example events that the golden files contain. */
 public final class EventExamples {
-  private static final Subject EDGE1 = Subject.parse("beijing/uid-1");
-  private static final Subject EDGE2 = Subject.parse("beijing/uid-2");
+  private static final RecordSubjectId EDGE1 = RecordSubjectId.parse("beijing/uid-1");
+  private static final RecordSubjectId EDGE2 = RecordSubjectId.parse("beijing/uid-2");
   private static final IntentVersion INTENT_VERSION = new IntentVersion(1, 7);
   private static final NodeKeys KEYS =
       new NodeKeys(FabricFixture.keys(1, 0).recordKey(), FabricFixture.keys(1, 0).ikeKey());
@@ -71,8 +71,8 @@ public final class EventExamples {
   private static final Instant AT = Instant.parse("2026-11-22T10:15:30.125Z");
   private static final HybridTimestamp HLC = new HybridTimestamp(AT.toEpochMilli(), 3);
   private static final Instant RECEIVED = Instant.parse("2026-11-22T10:15:31Z");
-  private static final ReportCause CAUSE =
-      ReportCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
+  private static final AuditEventCause CAUSE =
+      AuditEventCause.of("relay at once", List.of("Community beijing/community:line@1.3"));
 
   private static final HealthChange DOWN = new HealthChange(HealthChange.Level.DOWN, 0, "no reply");
 
@@ -142,9 +142,9 @@ public final class EventExamples {
             connectors,
             new TreeSet<>(List.of(new PodPool(Cidr.parse("fd00:244::/48"), 64))),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var settings =
         new Payload.FabricSettings(
@@ -154,11 +154,12 @@ public final class EventExamples {
             Cidr.parse("100.71.0.0/16"),
             new TreeMap<>(),
             1400,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
-    var record = record(Subject.parse("beijing/fabric"), new Scope.Fabric(), settings);
+    var record =
+        record(RecordSubjectId.parse("beijing/fabric"), new ReplicationScope.Fabric(), settings);
     return List.of(
         new FabricEvent.Created("beijing", 1, Cidr.parse("100.71.0.0/16")),
         new FabricEvent.IntentAccepted(7, "5facdd40", fabric),
@@ -183,14 +184,14 @@ public final class EventExamples {
             new NodeIntent(
                 "edge1",
                 "",
-                new TreeSet<>(List.of(Role.EDGE)),
+                new TreeSet<>(List.of(NodeRole.EDGE)),
                 "plant-a",
                 "cn-north-1a",
                 "cn-north-1",
                 cidrs(),
                 List.of(IpAddress.parse("10.99.2.2")),
                 new TreeSet<>(),
-                CloudToEdgeAccess.PODS_ONLY,
+                CloudToEdgeAccessSettings.PODS_ONLY,
                 0),
             6,
             KEYS,
@@ -199,26 +200,27 @@ public final class EventExamples {
     var record =
         record(
             EDGE1,
-            new Scope.OfNode(EDGE1),
+            new ReplicationScope.OfNode(EDGE1),
             new Payload.Revocation(KEYS.recordKey(), "node edge1 was removed"));
     var relayed = new Report.Tunnel(EDGE2, TunnelStage.RELAYED, PathKind.RELAY, CAUSE);
     return List.of(
         new NodeEvent.Declared(INTENT_VERSION, spec),
         new NodeEvent.Removed(INTENT_VERSION, null),
-        new NodeEvent.Granted(CLAIM, new NodeAllocation(IpAddress.parse("100.71.0.11"), cidrs())),
+        new NodeEvent.Granted(
+            CLAIM, new NodeAddressAllocation(IpAddress.parse("100.71.0.11"), cidrs())),
         new NodeEvent.Refused(CLAIM, "node edge1 gets no address"),
         new NodeEvent.Recovered(record),
         new NodeEvent.Published(record),
         new NodeEvent.EpochOpened(2, -7_000_000_000_000_000_001L, RECEIVED),
         new NodeEvent.ReportsLost(new ReportId(2, 1), 41, AT, HLC, RECEIVED),
         new NodeEvent.Reported(
-            new ReportId(2, 42), new TimestampedReport(AT, HLC, relayed), RECEIVED),
+            new ReportId(2, 42), new TimestampedAuditReport(AT, HLC, relayed), RECEIVED),
         new NodeEvent.TunnelReportsAcked(EDGE2, new ReportId(2, 42)));
   }
 
   private static List<Object> community() {
     var line = new Community("line", new TreeSet<>(List.of(EDGE1, EDGE2)));
-    return named(line, record(EDGE1, new Scope.OfCommunity("line"), line));
+    return named(line, record(EDGE1, new ReplicationScope.OfCommunity("line"), line));
   }
 
   private static List<Object> service() {
@@ -234,7 +236,7 @@ public final class EventExamples {
                 List.of(
                     new ServiceSpec.Pod(EDGE1, "till-0", null, ServiceSpec.PodAttributes.DEFAULT))),
             ServiceSpec.Options.DEFAULT);
-    return named(till, record(EDGE1, Scope.OfService.of("shop/till"), till));
+    return named(till, record(EDGE1, ReplicationScope.OfService.of("shop/till"), till));
   }
 
   private static List<Object> named(Payload desired, SignedRecord record) {
@@ -271,7 +273,8 @@ public final class EventExamples {
     return FabricFixture.cidrs("10.244.1.0/24");
   }
 
-  private static SignedRecord record(Subject subject, Scope scope, Payload payload) {
+  private static SignedRecord record(
+      RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     return new CheapSigner(FabricFixture.keys(99, 0).recordKey())
         .sign(subject, scope, new RecordVersion(1, 42), payload);
   }

@@ -25,12 +25,12 @@ import io.selvedge.actors.resource.ResourceState;
 import io.selvedge.actors.site.SiteEvent;
 import io.selvedge.actors.site.SiteState;
 import io.selvedge.actors.tunnel.TunnelState;
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
@@ -180,7 +180,9 @@ class GoldenEventsTest {
     var own = new TreeMap<>(Map.of(Cidr.parse("10.42.0.0/16"), plain.podCidrs().getFirst()));
     var translated =
         plain.withAddresses(
-            plain.podCidrs(), plain.retainedCidrs(), new AddressTranslation(own, new TreeMap<>()));
+            plain.podCidrs(),
+            plain.retainedCidrs(),
+            new ClusterCidrTranslation(own, new TreeMap<>()));
 
     for (var admission : List.of(plain, translated)) {
       assertThat(JSON.readValue(JSON.writeValueAsString(admission), ClusterSetAdmission.class))
@@ -205,12 +207,13 @@ class GoldenEventsTest {
         new ServiceSpec.Options(
             new TreeMap<>(), List.of(), false, false, false, "", false, true, exposure, null);
     var cloud =
-        new CloudNetwork(
-            CloudNetwork.Cni.CALICO,
+        new CloudPodNetworkSettings(
+            CloudPodNetworkSettings.Cni.CALICO,
             new TreeSet<>(),
             new TreeMap<>(),
             new TreeMap<>(Map.of(address, 6443)));
-    for (var value : List.of(options, cloud, ServiceSpec.Options.DEFAULT, CloudNetwork.NONE)) {
+    for (var value :
+        List.of(options, cloud, ServiceSpec.Options.DEFAULT, CloudPodNetworkSettings.NONE)) {
       assertThat(JSON.readValue(JSON.writeValueAsString(value), value.getClass())).isEqualTo(value);
     }
   }
@@ -228,7 +231,8 @@ class GoldenEventsTest {
 
   @Test
   void roundTripsDnsSettings() throws IOException {
-    var dns = new FabricDns(new TreeMap<>(Map.of("corp.example", List.of("10.0.0.53"))), true);
+    var dns =
+        new FabricDnsSettings(new TreeMap<>(Map.of("corp.example", List.of("10.0.0.53"))), true);
     var fabric =
         new FabricIntent(
             "shop",
@@ -237,7 +241,7 @@ class GoldenEventsTest {
             new TreeMap<>(),
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
             dns,
             false);

@@ -13,13 +13,13 @@ import akka.remote.testkit.ThrottleMode;
 import akka.remote.testkit.Unthrottled$;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterMember;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.model.IpAddress;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * partitioned from the other nodes.
  */
 public final class CloudNode {
-  public final Journal journal;
+  public final JournalDatabase journal;
   public final AuthoritySharding sharding;
   public final AkkaClusterManager clusterManager;
   private final CloudNodeLocation location;
@@ -39,7 +39,8 @@ public final class CloudNode {
   private volatile boolean isPartitioned;
 
   /** Creates and starts the node. */
-  public CloudNode(CloudNodeLocation location, Journal journal, AuthoritySharding sharding) {
+  public CloudNode(
+      CloudNodeLocation location, JournalDatabase journal, AuthoritySharding sharding) {
     this.location = location;
     this.journal = journal;
     this.sharding = sharding;
@@ -49,7 +50,7 @@ public final class CloudNode {
             location.port(),
             true,
             location.stores(),
-            new TlsPeerCheck((_, _) -> true));
+            new TlsPeerAuthorizer((_, _) -> true));
     this.clusterManager =
         AkkaClusterManager.start(
             settings, AkkaClusterTimings.defaults(), new PartitionableSharding());

@@ -4,7 +4,7 @@ package io.selvedge.actors.sharding;
 
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.model.Bytes;
@@ -31,7 +31,7 @@ final class CloudNodes implements AutoCloseable {
   List<CloudNode> start(JournalSettings settings, List<EntityShardingConfig<?>> kinds)
       throws Exception {
     for (var location : locations) {
-      var journal = Journal.open(settings, location.modeCheck());
+      var journal = JournalDatabase.open(settings, location.modeCheck());
       nodes.add(new CloudNode(location, journal, new AuthoritySharding(journal, kinds, HMAC_KEY)));
     }
     nodes.forEach(node ->

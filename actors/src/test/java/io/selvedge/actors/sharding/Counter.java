@@ -11,8 +11,8 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.persistence.typed.javadsl.RetentionCriteria;
+import io.selvedge.actors.persistence.AkkaProjectionPartition;
 import io.selvedge.actors.persistence.JournalSerializable;
-import io.selvedge.actors.persistence.ProjectionSlice;
 import java.util.Set;
 
 /**
@@ -85,7 +85,7 @@ public final class Counter
 
   @Override
   public Set<String> tagsFor(Counted event) {
-    return Set.of(ProjectionSlice.of(id).tag(KEY.name()));
+    return Set.of(AkkaProjectionPartition.of(id).tag(KEY.name()));
   }
 
   @Override

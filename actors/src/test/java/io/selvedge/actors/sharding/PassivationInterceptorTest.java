@@ -23,7 +23,7 @@ import akka.cluster.typed.Cluster;
 import akka.cluster.typed.Join;
 import akka.japi.function.Function;
 import com.typesafe.config.ConfigFactory;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.TestJournals;
 import io.selvedge.actors.sharding.Counter.State;
 import java.nio.file.Path;
@@ -52,14 +52,14 @@ class PassivationInterceptorTest {
 
   @TempDir private Path directory;
   private final AtomicInteger starts = new AtomicInteger();
-  private Journal journal;
+  private JournalDatabase journal;
 
   @SuppressWarnings("NullAway.Init") // each test calls start() first
   private ActorSystem<Void> system;
 
   @BeforeEach
   void open() throws Exception {
-    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
+    journal = JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("c1"));
   }
 
   @AfterEach

@@ -9,12 +9,12 @@ import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.command.TunnelEvent.StageChanged;
 import io.selvedge.actors.command.TunnelReportMetadata;
 import io.selvedge.actors.entity.ReportId;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -22,14 +22,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which events a Tunnel entity journals for the reports from the two ends of its tunnel. */
 class TunnelEntityTest {
-  private static final Subject ONE = Subject.parse("beijing/uid-1");
-  private static final Subject OTHER = Subject.parse("beijing/uid-2");
+  private static final RecordSubjectId ONE = RecordSubjectId.parse("beijing/uid-1");
+  private static final RecordSubjectId OTHER = RecordSubjectId.parse("beijing/uid-2");
 
   private final TunnelEntity entity = new TunnelEntity();
   private TunnelState state = entity.empty();
   private long reports;
   private HybridTimestamp clock = new HybridTimestamp(500, 0);
-  private ReportCause cause = ReportCause.of("a rule");
+  private AuditEventCause cause = AuditEventCause.of("a rule");
 
   @Test
   void healthKeepsTheReportedStage() {
@@ -64,7 +64,7 @@ class TunnelEntityTest {
 
   @Test
   void journalsLossWhenEstablishedTunnelIsFoundDown() {
-    cause = ReportCause.of("no healthy path").asPreexisting();
+    cause = AuditEventCause.of("no healthy path").asPreexisting();
 
     assertThat(submit(ONE, TunnelStage.PLANNED, TunnelStage.PLANNED))
         .extracting(StageChanged::stage)
@@ -85,7 +85,7 @@ class TunnelEntityTest {
         .isEqualTo(new HybridTimestamp(900, 0));
   }
 
-  private List<StageChanged> submit(Subject reporter, TunnelStage... stages) {
+  private List<StageChanged> submit(RecordSubjectId reporter, TunnelStage... stages) {
     var tunnelReports = Stream.of(stages).map(stage -> report(reporter, stage)).toList();
     var peer = reporter.equals(ONE) ? OTHER : ONE;
     var events =
@@ -94,7 +94,7 @@ class TunnelEntityTest {
     return events.stream().map(StageChanged.class::cast).toList();
   }
 
-  private TunnelEvent report(Subject reporter, TunnelStage stage) {
+  private TunnelEvent report(RecordSubjectId reporter, TunnelStage stage) {
     var origin =
         new TunnelReportMetadata(
             reporter, new ReportId(1, ++reports), Instant.EPOCH, clock, Instant.ofEpochMilli(900));

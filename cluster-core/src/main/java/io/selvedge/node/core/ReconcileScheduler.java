@@ -3,8 +3,8 @@
 package io.selvedge.node.core;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.node.core.NodeEffect.ReconcileKind;
-import io.selvedge.plan.Plan;
+import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReconcileScheduler {
   private final Duration interval;
-  private final Consumer<NodeEffect> effects;
+  private final Consumer<NodeAgentEffect> effects;
   private Backoff backoff;
-  private @Nullable Plan desired;
-  private @Nullable Plan applied;
+  private @Nullable NodeNetworkPlan desired;
+  private @Nullable NodeNetworkPlan applied;
 
   /**
    * The plan that the last pass applied completely, or null after a failure. Any difference between
    * the host and this plan was made by another program.
    */
-  private @Nullable Plan fullyApplied;
+  private @Nullable NodeNetworkPlan fullyApplied;
 
   /** The kind of the running pass, or null if no pass is running. */
   private @Nullable ReconcileKind pass;
@@ -33,21 +33,21 @@ final class ReconcileScheduler {
   private boolean driftSuspected;
   private boolean passQueued;
 
-  ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeEffect> effects) {
+  ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeAgentEffect> effects) {
     this.interval = interval;
     this.backoff = backoff;
     this.effects = effects;
   }
 
-  @Nullable Plan desired() {
+  @Nullable NodeNetworkPlan desired() {
     return desired;
   }
 
-  @Nullable Plan applied() {
+  @Nullable NodeNetworkPlan applied() {
     return applied;
   }
 
-  void setDesired(Plan plan) {
+  void setDesired(NodeNetworkPlan plan) {
     if (!plan.equals(desired)) {
       desired = plan;
       startPass();
@@ -71,14 +71,14 @@ final class ReconcileScheduler {
             ? ReconcileKind.CHANGE
             : driftSuspected ? ReconcileKind.DRIFT : ReconcileKind.REASONS_ONLY;
     driftSuspected = false;
-    effects.accept(new NodeEffect.Reconcile(plan, pass));
+    effects.accept(new NodeAgentEffect.Reconcile(plan, pass));
   }
 
   /**
    * Records that a reconcile pass applied the plan completely. Returns true if the plan differs
    * from the previously applied plan.
    */
-  boolean onApplied(Plan plan) {
+  boolean onApplied(NodeNetworkPlan plan) {
     boolean changed = !plan.equals(applied);
     applied = plan;
     fullyApplied = plan;
@@ -91,7 +91,7 @@ final class ReconcileScheduler {
    * Records that a reconcile pass applied the plan only in part, and schedules a retry with
    * backoff. Returns true if the plan differs from the previously applied plan.
    */
-  boolean onPartlyApplied(Plan plan) {
+  boolean onPartlyApplied(NodeNetworkPlan plan) {
     boolean changed = !plan.equals(applied);
     applied = plan;
     onFailed();
@@ -113,7 +113,7 @@ final class ReconcileScheduler {
       startPass();
     }
     if (inspected && (pass == null || pass == ReconcileKind.REASONS_ONLY)) {
-      effects.accept(new NodeEffect.ScheduleResync(delay));
+      effects.accept(new NodeAgentEffect.ScheduleResync(delay));
     }
   }
 }

@@ -6,8 +6,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SortedSet;
@@ -40,7 +40,7 @@ public final class ProbeTargetSelector {
   }
 
   /** Returns the fabric addresses of the peers to probe continuously from now on. */
-  public SortedSet<IpAddress> step(Plan plan, IkeSaAndRouteSnapshot observed, long now) {
+  public SortedSet<IpAddress> step(NodeNetworkPlan plan, IkeSaAndRouteSnapshot observed, long now) {
     var established = new TreeSet<IpAddress>();
     unanswered.clear();
     suspectedAt.values().removeIf(at -> now - at >= COOLDOWN_MILLIS);

@@ -3,16 +3,16 @@
 package io.selvedge.paths.liveness;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -113,7 +113,11 @@ public final class StaleSaDetector {
   }
 
   /** Checks the IKE SAs of the connections that this node initiates or that cross two NATs. */
-  public void step(Plan plan, IkeSaAndRouteSnapshot observed, long now, List<PathAction> actions) {
+  public void step(
+      NodeNetworkPlan plan,
+      IkeSaAndRouteSnapshot observed,
+      long now,
+      List<IkeDaemonAction> actions) {
     var seen = new HashSet<SaKey>();
     ikeProbeTargets.clear();
     unresponsive.clear();
@@ -145,12 +149,12 @@ public final class StaleSaDetector {
   }
 
   private void check(
-      PeerPlan peer,
+      PeerTunnelPlan peer,
       SaKey key,
       IkeSa sa,
       IkeSaAndRouteSnapshot observed,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var connection = Objects.requireNonNull(peer.connection());
     boolean punched = peer.alternates().punch() != null;
     boolean timedOut = probes.hasTimedOut(peer.address());
@@ -195,7 +199,7 @@ public final class StaleSaDetector {
           && reauthenticated.add(key)) {
         // An initiator behind NAT ignores a new port, but accepts a new SA from it.
         actions.add(
-            new PathAction.Reauthenticate(
+            new IkeDaemonAction.Reauthenticate(
                 peer.daemon(),
                 sa.id(),
                 sa.connection(),
@@ -223,7 +227,7 @@ public final class StaleSaDetector {
     }
   }
 
-  private boolean isStuck(PeerPlan peer, SaKey key, long replies, long ageMillis) {
+  private boolean isStuck(PeerTunnelPlan peer, SaKey key, long replies, long ageMillis) {
     var earlier = staleAttempts.computeIfAbsent(peer.address(), _ -> new HashSet<>());
     int required =
         earlier.isEmpty() && ageMillis >= OLD_ATTEMPT_MILLIS
@@ -241,7 +245,7 @@ public final class StaleSaDetector {
     return settled;
   }
 
-  private static boolean awaitsItsRoute(PeerPlan peer, IkeSa sa) {
+  private static boolean awaitsItsRoute(PeerTunnelPlan peer, IkeSa sa) {
     return peer.alternates().assigned() != null
         && IkeSaQueries.isUsable(sa)
         && IkeSaQueries.packetsIn(sa) == 0

@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.nat;
 
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.sa.SaReconciler;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.TunnelFallbackOptions;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -65,12 +65,12 @@ public final class HolePuncher {
    * @param link the quality of the path to the connector
    */
   public SortedSet<IkeEndpoint> step(
-      Plan plan,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
       boolean relayed,
       PathQuality link,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var punches = new TreeSet<IkeEndpoint>();
     var activePeers = new HashSet<String>();
     settled = true;
@@ -116,12 +116,12 @@ public final class HolePuncher {
   }
 
   private static Attempt backOffIfExpired(
-      PeerPlan peer,
+      PeerTunnelPlan peer,
       Attempt attempt,
       IkeSaAndRouteSnapshot observed,
       PathQuality link,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     long duration = attempt.backoff() == 0 ? ATTEMPT_MILLIS : 3 * ATTEMPT_MILLIS;
     if (now - attempt.since() < Math.max(duration, 3 * link.exchangeMillis())) {
       return attempt;
@@ -134,7 +134,10 @@ public final class HolePuncher {
   }
 
   private static void stopConnecting(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, String reason, List<PathAction> actions) {
+      PeerTunnelPlan peer,
+      IkeSaAndRouteSnapshot observed,
+      String reason,
+      List<IkeDaemonAction> actions) {
     for (var sa : observed.with(peer)) {
       if (sa.initiator() && IkeSaQueries.isConnecting(sa)) {
         actions.add(SaReconciler.terminate(peer.daemon(), sa, reason));
@@ -145,7 +148,7 @@ public final class HolePuncher {
   /**
    * Returns whether initiating a tunnel to the peer is suspended by backoff after a failed attempt.
    */
-  public boolean backingOff(PeerPlan peer, long now) {
+  public boolean backingOff(PeerTunnelPlan peer, long now) {
     var attempt = attempts.get(peer.name());
     return attempt != null && now < attempt.since();
   }

@@ -3,11 +3,11 @@
 package io.selvedge.paths.nat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +18,7 @@ import java.util.Set;
  * the node was offline. If neither responds, the tunnel is left unchanged. Not thread-safe. Times
  * are milliseconds on a monotonic clock.
  */
-public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
+public final class IkeWorkerFailureDetector extends ConnectorFallbackPortDetector {
   /**
    * The time for which a daemon must respond before the node switches to it. A starting connector
    * has all its workers running within this time.
@@ -31,7 +31,7 @@ public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
    */
   static final long ROUND_MILLIS = 60_000;
 
-  private final Set<Subject> reachableOverUdp = new HashSet<>();
+  private final Set<RecordSubjectId> reachableOverUdp = new HashSet<>();
 
   @Override
   void startStep() {
@@ -40,7 +40,7 @@ public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
 
   @Override
   boolean needsFallback(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now) {
+      PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now) {
     var assigned = peer.alternates().assigned();
     if (assigned == null || isConnectedToWorker(peer, observed, unresponsive)) {
       return false;
@@ -58,7 +58,7 @@ public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
   }
 
   private static boolean isConnectedToWorker(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
+      PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
     return !peer.bypassesWorker()
         && peer.alternates().overUdp() == null
         && !unresponsive.contains(peer.address())
@@ -66,7 +66,7 @@ public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
   }
 
   private boolean isWorkerUnreachable(
-      PeerPlan peer, IkeEndpoint worker, IkeEndpoint main, long now) {
+      PeerTunnelPlan peer, IkeEndpoint worker, IkeEndpoint main, long now) {
     targets.addAll(List.of(worker, main));
     if (isResponsive(worker, now)) {
       return false;
@@ -90,7 +90,7 @@ public final class IkeWorkerFailureDetector extends FallbackEndpointDetector {
    * Returns the connectors whose tunnel appears to be down but whose main IKE daemon responds over
    * UDP. TCP fallback is unnecessary for these connectors.
    */
-  public Set<Subject> reachableOverUdp() {
+  public Set<RecordSubjectId> reachableOverUdp() {
     return reachableOverUdp;
   }
 }

@@ -11,8 +11,8 @@ import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
@@ -83,7 +83,7 @@ public final class NatDiscovery {
    * @param link the quality of the path to the connector
    */
   public SortedSet<IpAddress> step(
-      Plan plan,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
       Set<IpAddress> unresponsive,
       PathQuality link,
@@ -91,7 +91,7 @@ public final class NatDiscovery {
     boolean needs =
         plan.peers().values().stream()
             .anyMatch(peer ->
-                (peer.kind() == PeerPlan.PeeringReason.COMMUNITY || peer.isRemoteEdge())
+                (peer.kind() == PeerTunnelPlan.PeeringReason.COMMUNITY || peer.isRemoteEdge())
                     && (peer.connection() == null || peer.alternates().punch() != null));
     if (needs && !needed) {
       due = now + INITIAL_DELAY_MILLIS;
@@ -107,7 +107,7 @@ public final class NatDiscovery {
     failing =
         plan.peers().values().stream()
             .filter(peer -> peer.alternates().punch() != null)
-            .map(PeerPlan::address)
+            .map(PeerTunnelPlan::address)
             .filter(probes::hasTimedOut)
             .collect(Collectors.toSet());
     if (!before.containsAll(failing)) {
@@ -143,10 +143,10 @@ public final class NatDiscovery {
   }
 
   private static SortedSet<IpAddress> stunServers(
-      Plan plan, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
+      NodeNetworkPlan plan, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive) {
     return plan.peers().values().stream()
         .filter(peer -> hasPublicResponder(peer) && !unresponsive.contains(peer.address()))
-        .sorted(Comparator.comparing(PeerPlan::daemon))
+        .sorted(Comparator.comparing(PeerTunnelPlan::daemon))
         .flatMap(peer ->
             PeerIkeSas.with(peer, observed).planned().stream()
                 .filter(_ -> Objects.requireNonNull(peer.connection()).initiator()))
@@ -161,7 +161,8 @@ public final class NatDiscovery {
    * Returns the peers that may send STUN requests to this node, as a map from each peer's source
    * address to the local address that serves it.
    */
-  public static Map<IpAddress, IpAddress> stunClients(Plan plan, IkeSaAndRouteSnapshot observed) {
+  public static Map<IpAddress, IpAddress> stunClients(
+      NodeNetworkPlan plan, IkeSaAndRouteSnapshot observed) {
     var stunClients = new HashMap<IpAddress, IpAddress>();
     for (var peer : plan.peers().values()) {
       var connection = peer.connection();
@@ -182,8 +183,8 @@ public final class NatDiscovery {
    * Returns whether the responder of the tunnel to this peer has a public address. An edge of
    * another cluster is neither trusted as a STUN server nor served as a client.
    */
-  private static boolean hasPublicResponder(PeerPlan peer) {
-    return peer.via() == PeerPlan.PathType.DIRECT
+  private static boolean hasPublicResponder(PeerTunnelPlan peer) {
+    return peer.via() == PeerTunnelPlan.PathType.DIRECT
         && peer.alternates().punch() == null
         && !peer.isRemoteEdge();
   }

@@ -3,11 +3,11 @@
 package io.selvedge.paths.nat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,7 +22,7 @@ import java.util.Set;
  * neither transport responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds
  * on a monotonic clock.
  */
-public final class TcpFallbackDetector extends FallbackEndpointDetector {
+public final class TcpFallbackDetector extends ConnectorFallbackPortDetector {
   /**
    * The minimum time between the first and last probe reply that together confirm an endpoint.
    * Counting replies is not enough, because probes that were queued in a TCP connection during an
@@ -32,8 +32,8 @@ public final class TcpFallbackDetector extends FallbackEndpointDetector {
 
   private static final long ROTATION_MILLIS = 8_000;
 
-  private final Map<Subject, Long> addressIndexes = new HashMap<>();
-  private final Map<Subject, Integer> ports = new HashMap<>();
+  private final Map<RecordSubjectId, Long> addressIndexes = new HashMap<>();
+  private final Map<RecordSubjectId, Integer> ports = new HashMap<>();
   private final Map<IkeEndpoint, IkeEndpoint> tcpForwards = new HashMap<>();
   private final Set<IpAddress> uplinks = new HashSet<>();
 
@@ -46,7 +46,7 @@ public final class TcpFallbackDetector extends FallbackEndpointDetector {
 
   @Override
   boolean needsFallback(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now) {
+      PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, Set<IpAddress> unresponsive, long now) {
     var connection = peer.overUdp();
     if (peer.alternates().tcpPort() == 0
         || connection == null
@@ -88,7 +88,7 @@ public final class TcpFallbackDetector extends FallbackEndpointDetector {
    * Returns the connector address to probe. Rotates through the connector's addresses while it does
    * not respond, and otherwise stays with the last address.
    */
-  private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
+  private IpAddress address(PeerTunnelPlan peer, List<IpAddress> all, long now) {
     var since = suspectSince.get(peer.peer());
     if (since != null
         && !isResponsive(

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -57,7 +57,11 @@ public final class ConnectorSaManager {
     return released.contains(saId);
   }
 
-  public void step(Plan plan, IkeSaAndRouteSnapshot observed, long now, List<PathAction> actions) {
+  public void step(
+      NodeNetworkPlan plan,
+      IkeSaAndRouteSnapshot observed,
+      long now,
+      List<IkeDaemonAction> actions) {
     released.clear();
     var next = new HashMap<Long, SaActivity>();
     for (var peer : plan.peers().values()) {
@@ -104,7 +108,8 @@ public final class ConnectorSaManager {
    * oldSa}. This detects a reconnected node early, before the node has added a CHILD_SA for relayed
    * traffic or its failover record has arrived.
    */
-  private static boolean isSuperseded(IkeSa oldSa, PeerPlan peer, IkeSaAndRouteSnapshot observed) {
+  private static boolean isSuperseded(
+      IkeSa oldSa, PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed) {
     return PeerIkeSas.with(peer, observed)
         .all()
         .anyMatch(each ->

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -57,11 +57,11 @@ public final class EndToEndSaManager {
 
   /** Adds the action that the tunnel needs now, if any. */
   public void step(
-      PeerPlan tunnel,
+      PeerTunnelPlan tunnel,
       IkeSaAndRouteSnapshot observed,
       Path current,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var connection = Objects.requireNonNull(tunnel.connection());
     var sas = IkeSaQueries.of(connection.name(), observed.with(tunnel));
     var newest =
@@ -99,11 +99,11 @@ public final class EndToEndSaManager {
               attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
       actions.add(
           newest == null
-              ? new PathAction.Initiate(
+              ? new IkeDaemonAction.Initiate(
                   tunnel.daemon(),
                   connection,
                   "end-to-end tunnel to %s is planned but not established".formatted(tunnel.name()))
-              : new PathAction.Reauthenticate(
+              : new IkeDaemonAction.Reauthenticate(
                   tunnel.daemon(),
                   newest.id(),
                   newest.connection(),

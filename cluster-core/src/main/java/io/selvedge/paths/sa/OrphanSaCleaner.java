@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.StaleSaDetector.SaKey;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -51,9 +51,9 @@ public final class OrphanSaCleaner {
   record Context(
       IkeDaemon daemon,
       IkeSaAndRouteSnapshot observed,
-      Map<String, PeerPlan> plannedPeers,
-      Map<Subject, PeerPlan> unassigned,
-      Predicate<PeerPlan> replaced,
+      Map<String, PeerTunnelPlan> plannedPeers,
+      Map<RecordSubjectId, PeerTunnelPlan> unassigned,
+      Predicate<PeerTunnelPlan> replaced,
       long now) {}
 
   /** Starts a reconciliation step, in which each daemon is checked once. */
@@ -118,7 +118,7 @@ public final class OrphanSaCleaner {
    * makes the planned CHILD_SA the newest, so both ends switch to it before the unplanned SA is
    * deleted. The action is returned once per SA.
    */
-  @Nullable PathAction rekeyIfShadowed(IkeSa orphan, String peerName, Context context) {
+  @Nullable IkeDaemonAction rekeyIfShadowed(IkeSa orphan, String peerName, Context context) {
     var peer = context.plannedPeers().get(peerName);
     if (peer == null || !orphan.initiator()) {
       return null;
@@ -135,7 +135,7 @@ public final class OrphanSaCleaner {
       return null;
     }
     coexistingSince.put(tunnel, context.now());
-    return new PathAction.Rekey(
+    return new IkeDaemonAction.Rekey(
         context.daemon(),
         shadowed.getLast().newestChildId(),
         connection.name(),
@@ -153,7 +153,7 @@ public final class OrphanSaCleaner {
    * their traffic. This happens when a plan change is reverted immediately. The planned SAs must be
    * initiated again to become the newest, and only then can the unplanned SA be deleted.
    */
-  static List<IkeSa> shadowed(PeerPlan peer, IkeSaAndRouteSnapshot observed) {
+  static List<IkeSa> shadowed(PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed) {
     var connection = Objects.requireNonNull(peer.connection());
     var tunnels = PeerIkeSas.with(peer, observed);
     boolean areShadowed =
@@ -170,7 +170,7 @@ public final class OrphanSaCleaner {
    * Returns whether an unplanned SA covers all routes that the planned SAs cover. A node-to-node
    * SA, such as a backbone tunnel, does not cover pod traffic, which still uses the planned SAs.
    */
-  private static boolean coversAll(IkeSa orphan, PeerPlan peer, List<IkeSa> planned) {
+  private static boolean coversAll(IkeSa orphan, PeerTunnelPlan peer, List<IkeSa> planned) {
     return peer.routes().stream()
         .filter(route ->
             IkeSaQueries.anyCovers(planned, Objects.requireNonNull(route.source()), route.to()))

@@ -3,10 +3,10 @@
 package io.selvedge.paths.sa;
 
 import io.selvedge.model.Backoff;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import io.selvedge.plan.RemoteClusterPathPlan.Tunnel;
 import java.util.Comparator;
 import java.util.List;
@@ -40,7 +40,7 @@ public final class RemoteClusterSaManager {
   /** The time for which the two ends may send through different SAs. */
   private static final long CROSSED_MILLIS = 5_000;
 
-  private final InboundActivityTracker activity = new InboundActivityTracker();
+  private final SaInboundTrafficTracker activity = new SaInboundTrafficTracker();
   private @Nullable RetryState attempt;
   private @Nullable Long missingSince;
   private long healthyAt = Long.MIN_VALUE;
@@ -68,7 +68,7 @@ public final class RemoteClusterSaManager {
    * @param healthy whether the remote connector responds to probes through the tunnel
    */
   public void step(
-      Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<PathAction> actions) {
+      Tunnel tunnel, List<IkeSa> sas, boolean healthy, long now, List<IkeDaemonAction> actions) {
     activity.observe(sas, now);
     boolean pending = false;
     for (var sa : sas) {
@@ -111,7 +111,8 @@ public final class RemoteClusterSaManager {
     }
   }
 
-  private void initiateIfDue(Tunnel tunnel, boolean pending, long now, List<PathAction> actions) {
+  private void initiateIfDue(
+      Tunnel tunnel, boolean pending, long now, List<IkeDaemonAction> actions) {
     if (missingSince == null) {
       missingSince = now;
     }
@@ -127,7 +128,7 @@ public final class RemoteClusterSaManager {
         RetryState.afterWithSlowGrowth(
             attempt, now, SaReconciler.RETRY_MIN_MILLIS, RETRY_MAX_MILLIS);
     actions.add(
-        new PathAction.Initiate(
+        new IkeDaemonAction.Initiate(
             IkeDaemon.RELAY,
             connection,
             "tunnel to %s is planned but not established".formatted(tunnel.id())));
@@ -139,7 +140,7 @@ public final class RemoteClusterSaManager {
    * newest. The preferred end then rekeys its choice, which makes it the newest at both ends.
    */
   private void deleteDuplicates(
-      Tunnel tunnel, List<IkeSa> usable, long now, List<PathAction> actions) {
+      Tunnel tunnel, List<IkeSa> usable, long now, List<IkeDaemonAction> actions) {
     var newest = usable.getLast();
     long since =
         Math.max(rekeyedAt, usable.stream().mapToLong(activity::since).max().orElseThrow());
@@ -154,7 +155,7 @@ public final class RemoteClusterSaManager {
     if (crossed && tunnel.preferred() && now - since >= CROSSED_MILLIS) {
       rekeyedAt = now;
       actions.add(
-          new PathAction.Rekey(
+          new IkeDaemonAction.Rekey(
               IkeDaemon.RELAY,
               newest.newestChildId(),
               newest.connection(),
@@ -162,7 +163,7 @@ public final class RemoteClusterSaManager {
     }
   }
 
-  private static void terminate(IkeSa sa, String reason, List<PathAction> actions) {
+  private static void terminate(IkeSa sa, String reason, List<IkeDaemonAction> actions) {
     actions.add(SaReconciler.terminate(IkeDaemon.RELAY, sa, reason));
   }
 }

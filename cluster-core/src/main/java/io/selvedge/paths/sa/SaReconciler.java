@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.paths.IkeDaemonAction;
+import io.selvedge.paths.IkeDaemonAction.Initiate;
+import io.selvedge.paths.IkeDaemonAction.Terminate;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathAction.Initiate;
-import io.selvedge.paths.PathAction.Terminate;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -81,7 +81,7 @@ public final class SaReconciler {
   private long driftSuspectedAt = Long.MIN_VALUE / 2;
 
   /** The start of the grace period and the inbound activity of one connection's duplicate SAs. */
-  private record DuplicateSaState(long since, InboundActivityTracker activity, boolean rekeyed) {}
+  private record DuplicateSaState(long since, SaInboundTrafficTracker activity, boolean rekeyed) {}
 
   public SaReconciler(StaleSaDetector staleSas) {
     this.staleSas = staleSas;
@@ -93,15 +93,15 @@ public final class SaReconciler {
    * @param replaced tests whether the SAs of earlier plans with a peer are no longer needed
    * @param backingOff tests whether initiating a tunnel to a peer is currently suspended
    */
-  public List<PathAction> step(
-      Plan plan,
+  public List<IkeDaemonAction> step(
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
-      Predicate<PeerPlan> replaced,
-      Predicate<PeerPlan> backingOff,
+      Predicate<PeerTunnelPlan> replaced,
+      Predicate<PeerTunnelPlan> backingOff,
       long now) {
     driftSuspected = false;
-    var actions = new ArrayList<PathAction>();
-    var planned = new HashMap<String, PeerPlan>();
+    var actions = new ArrayList<IkeDaemonAction>();
+    var planned = new HashMap<String, PeerTunnelPlan>();
     for (var peer : plan.tunnels().toList()) {
       var connection = peer.connection();
       if (connection != null) {
@@ -117,7 +117,7 @@ public final class SaReconciler {
       deleteDuplicates(peer.daemon(), connection, sas, now, actions);
       deleteStale(peer.daemon(), connection, sas, now, actions);
       deleteOverBudget(peer, observed, actions);
-      SaLimits.enforce(peer, observed.with(peer), actions);
+      PerPeerSaLimits.enforce(peer, observed.with(peer), actions);
       if (connection.initiator() && !backingOff.test(peer)) {
         deleteShadowed(peer, observed, actions);
         renewIncomplete(peer.daemon(), connection, sas, now, actions);
@@ -146,16 +146,16 @@ public final class SaReconciler {
    * them. {@link RemoteClusterSaManager} handles the SAs with planned remote connectors.
    */
   private void deleteUnplanned(
-      Plan plan,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
-      Map<String, PeerPlan> planned,
+      Map<String, PeerTunnelPlan> planned,
       Set<String> remoteConnectors,
-      Predicate<PeerPlan> replaced,
+      Predicate<PeerTunnelPlan> replaced,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     orphans.startStep();
     for (var daemon : IkeDaemon.values()) {
-      var plannedPeers = new HashMap<String, PeerPlan>();
+      var plannedPeers = new HashMap<String, PeerTunnelPlan>();
       planned.values().stream()
           .filter(peer -> peer.daemon() == daemon)
           .forEach(peer -> plannedPeers.put(peer.name(), peer));
@@ -182,7 +182,7 @@ public final class SaReconciler {
   }
 
   private static void deleteOverBudget(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, List<PathAction> actions) {
+      PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, List<IkeDaemonAction> actions) {
     for (var each : observed.with(peer)) {
       if (peer.alternates().barred().contains(each.localAddress())) {
         actions.add(terminate(peer.daemon(), each, "its uplink has exhausted its data budget"));
@@ -191,7 +191,7 @@ public final class SaReconciler {
   }
 
   private static void deleteShadowed(
-      PeerPlan peer, IkeSaAndRouteSnapshot observed, List<PathAction> actions) {
+      PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, List<IkeDaemonAction> actions) {
     for (var shadowed : OrphanSaCleaner.shadowed(peer, observed)) {
       actions.add(terminate(peer.daemon(), shadowed, "shadowed by an IKE SA from another plan"));
     }
@@ -208,7 +208,7 @@ public final class SaReconciler {
       Connection connection,
       List<IkeSa> sas,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var usable =
         sas.stream()
             .filter(IkeSaQueries::isUsable)
@@ -220,7 +220,8 @@ public final class SaReconciler {
     }
     var state =
         duplicates.computeIfAbsent(
-            connection.name(), _ -> new DuplicateSaState(now, new InboundActivityTracker(), false));
+            connection.name(),
+            _ -> new DuplicateSaState(now, new SaInboundTrafficTracker(), false));
     var activity = state.activity();
     activity.observe(usable, now);
     long graceMillis = connection.initiator() ? DUPLICATE_MILLIS : 2 * DUPLICATE_MILLIS;
@@ -243,7 +244,7 @@ public final class SaReconciler {
     } else if (connection.initiator()) {
       duplicates.put(connection.name(), new DuplicateSaState(now, activity, true));
       actions.add(
-          new PathAction.Rekey(
+          new IkeDaemonAction.Rekey(
               daemon,
               active.newestChildId(),
               connection.name(),
@@ -257,7 +258,7 @@ public final class SaReconciler {
       Connection connection,
       List<IkeSa> sas,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var name = connection.name();
     if (sas.stream().anyMatch(each -> IkeSaQueries.packetsIn(each) > 0)) {
       renewals.remove(name);
@@ -287,7 +288,7 @@ public final class SaReconciler {
       Connection connection,
       List<IkeSa> sas,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     var name = connection.name();
     for (var sa : sas) {
       if (!IkeSaQueries.isUsable(sa)) {
@@ -318,7 +319,7 @@ public final class SaReconciler {
       Connection connection,
       List<IkeSa> sas,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     if (sas.stream().anyMatch(IkeSaQueries::isUsable)) {
       attempts.remove(connection.name());
       return;

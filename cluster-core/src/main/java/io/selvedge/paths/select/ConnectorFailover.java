@@ -5,16 +5,16 @@ package io.selvedge.paths.select;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.FlapDampingPolicy;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.BlackholeDetector;
 import io.selvedge.paths.liveness.ConnectorFailureDetector;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.SaReconciler;
-import io.selvedge.paths.sa.TransitSaManager;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.paths.sa.TransitChildSaManager;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -59,7 +59,7 @@ final class ConnectorFailover {
 
   private final ConnectorFailureDetector monitor = new ConnectorFailureDetector();
   private final BlackholeDetector blackholes = new BlackholeDetector();
-  private final TransitSaManager transits;
+  private final TransitChildSaManager transits;
   private final Map<String, ConnectorStatus> statuses = new HashMap<>();
   private SortedSet<IpAddress> monitored = new TreeSet<>();
   private @Nullable ActiveConnectors activeConnectors;
@@ -75,7 +75,7 @@ final class ConnectorFailover {
   private record ConnectorStatus(boolean hasTransit, long since, long probationMillis) {}
 
   ConnectorFailover(ProbeReplyLog probes) {
-    transits = new TransitSaManager(probes);
+    transits = new TransitChildSaManager(probes);
   }
 
   boolean answered(IpAddress connector, long now) {
@@ -98,14 +98,14 @@ final class ConnectorFailover {
    *     preference
    */
   void step(
-      List<PeerPlan> connectors,
-      Plan plan,
+      List<PeerTunnelPlan> connectors,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     transits.observe(connectors, plan, observed, now);
-    statuses.keySet().retainAll(connectors.stream().map(PeerPlan::name).toList());
-    blackholes.retain(connectors.stream().map(PeerPlan::address).toList());
+    statuses.keySet().retainAll(connectors.stream().map(PeerTunnelPlan::name).toList());
+    blackholes.retain(connectors.stream().map(PeerTunnelPlan::address).toList());
     var established = new TreeSet<IpAddress>();
     for (var connector : connectors) {
       var tunnels = PeerIkeSas.with(connector, observed);
@@ -132,27 +132,27 @@ final class ConnectorFailover {
     updateActiveConnectors(connectors, plan, now);
   }
 
-  private @Nullable String fault(PeerPlan connector, List<PeerPlan> all) {
+  private @Nullable String fault(PeerTunnelPlan connector, List<PeerTunnelPlan> all) {
     return isBlocked(connector, all)
         ? "the connector forwards no traffic, but another connector does"
         : monitor.fault(connector.address());
   }
 
-  private boolean isBlocked(PeerPlan connector, List<PeerPlan> all) {
+  private boolean isBlocked(PeerTunnelPlan connector, List<PeerTunnelPlan> all) {
     return blackholes.isBlocked(
         connector.address(),
-        all.stream().filter(transits::hasTransit).map(PeerPlan::address).toList());
+        all.stream().filter(transits::hasTransit).map(PeerTunnelPlan::address).toList());
   }
 
   /**
    * Deletes the IKE SAs to the connector if it is faulty, and returns whether they were deleted.
    */
   private boolean deleteIfFaulty(
-      PeerPlan connector,
+      PeerTunnelPlan connector,
       @Nullable String fault,
       PeerIkeSas tunnels,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     boolean hasTransit = transits.hasTransit(connector);
     var known = statuses.get(connector.name());
     var status =
@@ -182,7 +182,7 @@ final class ConnectorFailover {
    * node adds its own delay to the probation period, so that the nodes do not all return at once.
    * The delay is derived from the low bits of the node's fabric address.
    */
-  private boolean passedProbation(PeerPlan connector, Plan plan, long now) {
+  private boolean passedProbation(PeerTunnelPlan connector, NodeNetworkPlan plan, long now) {
     var own = Objects.requireNonNull(plan.ownAddress()).bytes().toArray();
     int slot =
         Short.toUnsignedInt(ByteBuffer.wrap(own).getShort(own.length - Short.BYTES))
@@ -191,7 +191,8 @@ final class ConnectorFailover {
         connector.address(), status(connector).probationMillis() + slot * STAGGER_MILLIS, now);
   }
 
-  private void updateActiveConnectors(List<PeerPlan> connectors, Plan plan, long now) {
+  private void updateActiveConnectors(
+      List<PeerTunnelPlan> connectors, NodeNetworkPlan plan, long now) {
     var activeRelay = transits.activeRelay();
     decided =
         connectors.stream()
@@ -207,13 +208,13 @@ final class ConnectorFailover {
                         connectors.stream()
                             .filter(transits::hasTransit)
                             .limit(plan.assignment().wanted()))
-                    .map(PeerPlan::peer)
+                    .map(PeerTunnelPlan::peer)
                     .distinct()
                     .limit(ActiveConnectors.MAX_CONNECTORS)
                     .toList());
   }
 
-  private ConnectorStatus status(PeerPlan connector) {
+  private ConnectorStatus status(PeerTunnelPlan connector) {
     return Objects.requireNonNull(statuses.get(connector.name()));
   }
 
@@ -225,7 +226,7 @@ final class ConnectorFailover {
     return activeConnectors;
   }
 
-  @Nullable PeerPlan activeRelay() {
+  @Nullable PeerTunnelPlan activeRelay() {
     return transits.activeRelay();
   }
 

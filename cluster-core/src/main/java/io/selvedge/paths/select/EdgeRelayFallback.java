@@ -3,15 +3,15 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.RetryState;
 import io.selvedge.paths.sa.SaReconciler;
-import io.selvedge.paths.sa.TransitSaManager;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.paths.sa.TransitChildSaManager;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -43,13 +43,13 @@ final class EdgeRelayFallback {
   private static final long BACKOFF_MAX_MILLIS = 120_000;
 
   private final Map<IpAddress, RetryState> backingOff = new HashMap<>();
-  private final TransitSaManager transits;
+  private final TransitChildSaManager transits;
   private final ProbeReplyLog probes;
-  private List<PeerPlan> candidates = List.of();
+  private List<PeerTunnelPlan> candidates = List.of();
 
   EdgeRelayFallback(ProbeReplyLog probes) {
     this.probes = probes;
-    this.transits = new TransitSaManager(probes);
+    this.transits = new TransitChildSaManager(probes);
   }
 
   /**
@@ -57,11 +57,11 @@ final class EdgeRelayFallback {
    * paths are healthy.
    */
   void step(
-      Plan plan,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
       Set<String> healthyPeers,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     candidates =
         plan.peers().values().stream()
             .filter(peer -> peer.alternates().relays() && healthyPeers.contains(peer.name()))
@@ -80,12 +80,12 @@ final class EdgeRelayFallback {
    * @param notStalled tests whether the lost probes of a peer rule out a stall
    * @return the edge that relays, or null if none is available
    */
-  @Nullable PeerPlan takeOver(
-      Plan plan,
+  @Nullable PeerTunnelPlan takeOver(
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
-      Predicate<PeerPlan> notStalled,
+      Predicate<PeerTunnelPlan> notStalled,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     for (var peer : plan.peers().values()) {
       var tunnels = PeerIkeSas.with(peer, observed);
       if (!peer.relayed().edgeRelayRoutes().isEmpty()
@@ -108,7 +108,7 @@ final class EdgeRelayFallback {
     return transits.activeRelay();
   }
 
-  private boolean isUnresponsive(PeerPlan peer, long now) {
+  private boolean isUnresponsive(PeerTunnelPlan peer, long now) {
     return candidates.stream()
         .filter(transits::hasTransit)
         .anyMatch(relay -> probes.isUnresponsive(peer.address(), relay.address(), now));
@@ -117,7 +117,7 @@ final class EdgeRelayFallback {
   /**
    * Returns whether initiating a tunnel to the peer is suspended by backoff while an edge relays.
    */
-  boolean backingOff(PeerPlan peer, long now) {
+  boolean backingOff(PeerTunnelPlan peer, long now) {
     return !RetryState.isDue(backingOff.get(peer.address()), now);
   }
 

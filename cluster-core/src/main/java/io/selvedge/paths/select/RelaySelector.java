@@ -3,16 +3,16 @@
 package io.selvedge.paths.select;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +29,8 @@ final class RelaySelector {
   private final ConnectorFailover failover;
   private final ConnectorSaManager handover;
 
-  private List<PeerPlan> connectors = List.of();
-  private @Nullable PeerPlan connector;
+  private List<PeerTunnelPlan> connectors = List.of();
+  private @Nullable PeerTunnelPlan connector;
   private boolean isolated;
   private Map<String, Long> packetsReceived = Map.of();
 
@@ -45,16 +45,16 @@ final class RelaySelector {
    * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
    */
   void step(
-      Plan plan,
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
       Set<IpAddress> unresponsive,
       long now,
-      List<PathAction> actions) {
+      List<IkeDaemonAction> actions) {
     if (isConnector(plan)) {
       connectors = List.of();
       handover.step(plan, observed, now, actions);
     } else {
-      var all = plan.peersOf(IkeDaemon.RELAY).map(PeerPlan::peer).toList();
+      var all = plan.peersOf(IkeDaemon.RELAY).map(PeerTunnelPlan::peer).toList();
       connectors =
           ConnectorRanker.preferred(plan.self(), all).stream()
               .sorted(Comparator.comparingInt(plan.assignment().preferred()::indexOf))
@@ -87,7 +87,7 @@ final class RelaySelector {
         connectors.stream()
             .collect(
                 Collectors.toMap(
-                    PeerPlan::name,
+                    PeerTunnelPlan::name,
                     peer -> PeerIkeSas.with(peer, observed).packets(IkeSa.ChildSa::packetsIn)));
     if (connector == null || unresponsive.contains(connector.address())) {
       isolated = true;
@@ -101,10 +101,10 @@ final class RelaySelector {
    * Returns whether the plan belongs to a connector, which accepts tunnels from nodes and may also
    * initiate tunnels to other connectors.
    */
-  static boolean isConnector(Plan plan) {
+  static boolean isConnector(NodeNetworkPlan plan) {
     return plan.isForwarding()
         || plan.peersOf(IkeDaemon.RELAY)
-            .map(PeerPlan::connection)
+            .map(PeerTunnelPlan::connection)
             .anyMatch(connection -> connection != null && !connection.initiator());
   }
 
@@ -113,7 +113,7 @@ final class RelaySelector {
   }
 
   /** Returns the node's connectors in order of preference, or an empty list on a connector. */
-  List<PeerPlan> connectors() {
+  List<PeerTunnelPlan> connectors() {
     return connectors;
   }
 
@@ -121,7 +121,7 @@ final class RelaySelector {
    * Returns the connector that relays all traffic without a direct path, or null if no connector
    * tunnel is established.
    */
-  @Nullable PeerPlan connector() {
+  @Nullable PeerTunnelPlan connector() {
     return connector;
   }
 

@@ -6,26 +6,26 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.Route;
 import io.selvedge.model.RemoteClusterRoutes.State;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteClusterPathDecision;
+import io.selvedge.paths.RemoteClusterPathSelection;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.paths.liveness.RemoteClusterProbeHistory;
 import io.selvedge.paths.sa.RemoteClusterSaManager;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.RemoteClusterPathPlan.RemoteCluster;
 import io.selvedge.plan.RemoteClusterPathPlan.Tunnel;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -84,10 +84,10 @@ public final class RemoteClusterPathSelector {
    * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
    * @param epochSeconds the time of the wall clock, which is only displayed
    */
-  public RemoteClusterPathDecision step(
-      Plan plan,
+  public RemoteClusterPathSelection step(
+      NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,
-      @Nullable PeerPlan active,
+      @Nullable PeerTunnelPlan active,
       Set<IpAddress> unresponsive,
       long now,
       long epochSeconds) {
@@ -117,7 +117,7 @@ public final class RemoteClusterPathSelector {
 
   /** The inputs and the growing result of one step. */
   private final class SelectionStep {
-    private final Plan plan;
+    private final NodeNetworkPlan plan;
     private final IkeSaAndRouteSnapshot observed;
     private final Set<IpAddress> unresponsive;
     private final long now;
@@ -126,8 +126,8 @@ public final class RemoteClusterPathSelector {
     /** The IKE SA in use for each established tunnel, by control address. */
     private final Map<IpAddress, IkeSa> established = new HashMap<>();
 
-    private final SortedMap<String, PlannedResource<IpResource>> routes = new TreeMap<>();
-    private final List<PathAction> actions = new ArrayList<>();
+    private final SortedMap<String, PlannedHostResource<KernelIpResource>> routes = new TreeMap<>();
+    private final List<IkeDaemonAction> actions = new ArrayList<>();
     private final Map<RemoteClusterProbeKind, SortedSet<IpAddress>> probes =
         new EnumMap<>(RemoteClusterProbeKind.class);
     private final SortedSet<IpAddress> reachable = new TreeSet<>();
@@ -138,7 +138,7 @@ public final class RemoteClusterPathSelector {
     private @Nullable OverlayHop relay;
 
     SelectionStep(
-        Plan plan,
+        NodeNetworkPlan plan,
         IkeSaAndRouteSnapshot observed,
         Set<IpAddress> unresponsive,
         long now,
@@ -150,7 +150,7 @@ public final class RemoteClusterPathSelector {
       this.epochSeconds = epochSeconds;
     }
 
-    RemoteClusterPathDecision decide(@Nullable PeerPlan active) {
+    RemoteClusterPathSelection decide(@Nullable PeerTunnelPlan active) {
       var planned = plan.clusterPaths();
       updateLinks();
       planned.clusters().values().stream()
@@ -172,7 +172,7 @@ public final class RemoteClusterPathSelector {
       if (report != null || !ownRoutes.isEmpty()) {
         report = new RemoteClusterRoutes(ownRoutes);
       }
-      return new RemoteClusterPathDecision(routes, actions, probes, reachable, report, paths);
+      return new RemoteClusterPathSelection(routes, actions, probes, reachable, report, paths);
     }
 
     /** Updates the health of all tunnels, and adds their IKE actions, probes and routes. */
@@ -201,7 +201,7 @@ public final class RemoteClusterPathSelector {
             established.put(tunnel.address(), usable.getLast());
             probe(kind, tunnel);
             add(
-                IpResource.Route.path(
+                KernelIpResource.Route.path(
                         tunnel.address().asCidr(),
                         HostNetworkSettings.RELAY_DEVICE,
                         controlAddress())
@@ -286,7 +286,7 @@ public final class RemoteClusterPathSelector {
      * own tunnel works, so that it can reply to the probes of the other member.
      */
     private void updateRelayProbes(
-        RemoteCluster cluster, boolean direct, @Nullable PeerPlan sibling) {
+        RemoteCluster cluster, boolean direct, @Nullable PeerTunnelPlan sibling) {
       for (var tunnel : cluster.tunnels()) {
         var hop = cluster.partner() ? relay : null;
         if (hop != null && !direct) {
@@ -299,16 +299,16 @@ public final class RemoteClusterPathSelector {
         } else if (plan.clusterPaths().host() && sibling != null && !direct) {
           hop = hop(sibling);
         }
-        if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
+        if (hop != null && KernelIpResource.OverlayDevice.isPlanned(plan)) {
           add(
-              IpResource.Route.overlay(tunnel.address().asCidr(), hop.from(), hop.to(), null),
+              KernelIpResource.Route.overlay(tunnel.address().asCidr(), hop.from(), hop.to(), null),
               "probes verify that the host relays to cluster " + cluster.name());
         }
       }
     }
 
     /** Selects the path on a node that is not a connector. */
-    private void selectOwnConnector(RemoteCluster cluster, @Nullable PeerPlan active) {
+    private void selectOwnConnector(RemoteCluster cluster, @Nullable PeerTunnelPlan active) {
       var candidates = Stream.concat(Stream.ofNullable(active), ownConnectors()).toList();
       // The records may be outdated, so the active connector gets the packets by default.
       var chosen =
@@ -326,13 +326,13 @@ public final class RemoteClusterPathSelector {
     }
 
     /** Returns the other connectors of this cluster with an established tunnel, best first. */
-    private Stream<PeerPlan> ownConnectors() {
+    private Stream<PeerTunnelPlan> ownConnectors() {
       return ConnectorRanker.preferred(plan.self(), plan.clusterPaths().ownConnectors()).stream()
           .flatMap(each -> Stream.ofNullable(plan.peers().get(each)))
           .filter(peer -> PeerIkeSas.with(peer, observed).isEstablished());
     }
 
-    private @Nullable PeerPlan sibling(RemoteCluster cluster, State state) {
+    private @Nullable PeerTunnelPlan sibling(RemoteCluster cluster, State state) {
       return ownConnectors()
           .filter(peer -> reported(cluster, peer).state() == state)
           .filter(peer -> !unresponsive.contains(peer.address()))
@@ -358,12 +358,12 @@ public final class RemoteClusterPathSelector {
     /** Adds the overlay routes to a cluster, and its status. */
     private void use(
         RemoteCluster cluster, Route route, @Nullable OverlayHop hop, @Nullable String via) {
-      if (hop != null && IpResource.OverlayDevice.isPlanned(plan)) {
+      if (hop != null && KernelIpResource.OverlayDevice.isPlanned(plan)) {
         for (var prefix : cluster.prefixes()) {
           var source =
               plan.clusterPaths().sources().stream().filter(prefix::hasFamilyOf).findFirst();
           add(
-              IpResource.Route.overlay(prefix, hop.from(), hop.to(), source.orElse(null)),
+              KernelIpResource.Route.overlay(prefix, hop.from(), hop.to(), source.orElse(null)),
               "cluster %s is reached through %s".formatted(cluster.name(), hop.name()));
         }
       }
@@ -410,10 +410,10 @@ public final class RemoteClusterPathSelector {
               ? "the cluster has no usable public address and has not connected to this connector"
               : "no tunnel is established; check that the cluster is running and reachable at "
                   + targets;
-      return cluster.host() ? problem + "; " + ClusterSetView.MISSED_REMOVAL_FIX : problem;
+      return cluster.host() ? problem + "; " + TrustedClusterSetView.MISSED_REMOVAL_FIX : problem;
     }
 
-    private Route reported(RemoteCluster cluster, PeerPlan connector) {
+    private Route reported(RemoteCluster cluster, PeerTunnelPlan connector) {
       return cluster.reported().getOrDefault(connector.peer(), NEVER_REACHED);
     }
 
@@ -425,7 +425,7 @@ public final class RemoteClusterPathSelector {
       return new OverlayHop(controlAddress(), tunnel.address(), tunnel.id());
     }
 
-    private OverlayHop hop(PeerPlan connector) {
+    private OverlayHop hop(PeerTunnelPlan connector) {
       return new OverlayHop(
           Objects.requireNonNull(plan.ownAddress()), connector.address(), connector.name());
     }
@@ -438,8 +438,10 @@ public final class RemoteClusterPathSelector {
       probes.computeIfAbsent(kind, _ -> new TreeSet<>()).add(tunnel.address());
     }
 
-    private void add(IpResource route, String cause) {
-      routes.put(route.key(), new PlannedResource<>(route, new PlanReason(cause, List.of())));
+    private void add(KernelIpResource route, String cause) {
+      routes.put(
+          route.key(),
+          new PlannedHostResource<>(route, new PlanEntryExplanation(cause, List.of())));
     }
   }
 }

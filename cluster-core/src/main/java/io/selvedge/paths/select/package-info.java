@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Selects the path to each peer, the active connector and the uplink. {@link
- * io.selvedge.paths.select.PathSelector} is the entry point for peers and connectors.
+ * io.selvedge.paths.select.TunnelPathSelector} is the entry point for peers and connectors.
  */
 @NullMarked
 package io.selvedge.paths.select;

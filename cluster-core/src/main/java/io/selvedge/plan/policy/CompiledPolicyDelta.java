@@ -8,7 +8,8 @@ import java.util.List;
  * A change to the compiled network policies that must be applied atomically. A resource that is
  * modified appears in both lists, in its old and its new form.
  */
-public record CompiledPolicyDelta(List<PolicyResource> removed, List<PolicyResource> added) {
+public record CompiledPolicyDelta(
+    List<CompiledPolicyPart> removed, List<CompiledPolicyPart> added) {
   public CompiledPolicyDelta {
     removed = List.copyOf(removed);
     added = List.copyOf(added);

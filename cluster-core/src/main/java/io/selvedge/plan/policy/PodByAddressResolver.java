@@ -9,7 +9,7 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.service.RunningPod;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,10 +53,11 @@ public final class PodByAddressResolver {
   private final Map<IpAddress, List<PolicyPodAttributes>> nodeClaims = new HashMap<>();
   private final Map<IpAddress, List<PolicyPodAttributes>> cloudClaims = new HashMap<>();
   private final Map<IpAddress, PolicyPodAttributes> resolved = new HashMap<>();
-  private final Map<Subject, NodeRecords> nodes = new HashMap<>();
-  private PersistentSortedMap<Subject, PolicyInputs.NodeCidrs> grants = PersistentSortedMap.empty();
-  private Map<Subject, NodePods> nodePods = Map.of();
-  private Map<Subject, PodAddresses> podAddresses = Map.of();
+  private final Map<RecordSubjectId, NodeRecords> nodes = new HashMap<>();
+  private PersistentSortedMap<RecordSubjectId, PolicyCompilerInputs.NodeCidrs> grants =
+      PersistentSortedMap.empty();
+  private Map<RecordSubjectId, NodePods> nodePods = Map.of();
+  private Map<RecordSubjectId, PodAddresses> podAddresses = Map.of();
   private Map<String, PodIdentity> cloudPods = Map.of();
   private Map<IpAddress, LocalPod> localPods = Map.of();
   private LocalRecords localRecords = new LocalRecords(null, List.of(), List.of());
@@ -83,17 +84,18 @@ public final class PodByAddressResolver {
       SortedSet<Cidr> cidrs, @Nullable NodePods pods, @Nullable PodAddresses addresses) {}
 
   private record LocalRecords(
-      @Nullable NodePods pods, List<PodAttachment> attachments, List<RunningPod> running) {}
+      @Nullable NodePods pods, List<PodBridgeAttachment> attachments, List<RunningPod> running) {}
 
   /** Returns a resolver for the given state. */
-  public static PodByAddressResolver of(PolicyInputs inputs) {
+  public static PodByAddressResolver of(PolicyCompilerInputs inputs) {
     var resolver = new PodByAddressResolver();
     resolver.update(inputs);
     return resolver;
   }
 
   /** Returns the pod that a node's list has for an attachment, or null if it has none. */
-  public static @Nullable PodIdentity listed(@Nullable NodePods pods, PodAttachment attachment) {
+  public static @Nullable PodIdentity listed(
+      @Nullable NodePods pods, PodBridgeAttachment attachment) {
     return listed(pods, attachment.id(), attachment.uid());
   }
 
@@ -105,11 +107,11 @@ public final class PodByAddressResolver {
   }
 
   /** Returns the end of a connection that has an address. */
-  public PolicyConnection.End end(IpAddress address) {
+  public PolicyEvaluatedFlow.End end(IpAddress address) {
     var pod = resolved.get(address);
     boolean unknown =
         pod == null && networks.contains(address) && !networks.nodeAddresses().contains(address);
-    return new PolicyConnection.End(unknown ? PolicyPodAttributes.UNKNOWN : pod, address);
+    return new PolicyEvaluatedFlow.End(unknown ? PolicyPodAttributes.UNKNOWN : pod, address);
   }
 
   /** Returns the addresses of the pod {@code namespace/name} in order, by a linear search. */
@@ -135,7 +137,7 @@ public final class PodByAddressResolver {
   }
 
   /** Applies a new state, and returns the previous claimant of each address that changed. */
-  Map<IpAddress, @Nullable PolicyPodAttributes> update(PolicyInputs inputs) {
+  Map<IpAddress, @Nullable PolicyPodAttributes> update(PolicyCompilerInputs inputs) {
     var touched = new HashSet<IpAddress>();
     updateNodes(inputs, touched);
 
@@ -167,7 +169,7 @@ public final class PodByAddressResolver {
     return previous;
   }
 
-  private void updateNodes(PolicyInputs inputs, Set<IpAddress> touched) {
+  private void updateNodes(PolicyCompilerInputs inputs, Set<IpAddress> touched) {
     var grantsNow = PersistentSortedMap.copyOf(inputs.nodes());
     var changed = new HashSet<>(grantsNow.changedKeys(grants));
     changed.addAll(PersistentSortedMap.changedKeysBetween(nodePods, inputs.policies().nodePods()));
@@ -200,7 +202,7 @@ public final class PodByAddressResolver {
   }
 
   /** Returns the records of a node, or null if Selvedge does not attach its pods. */
-  private @Nullable NodeRecords recordsOf(Subject node, Subject self) {
+  private @Nullable NodeRecords recordsOf(RecordSubjectId node, RecordSubjectId self) {
     var grant = grants.get(node);
     var pods = nodePods.get(node);
     if (grant != null && node.equals(self)) {
@@ -303,7 +305,7 @@ public final class PodByAddressResolver {
   }
 
   private static PolicyPodAttributes identify(
-      PodAttachment attachment, @Nullable NodePods pods, List<RunningPod> runningPods) {
+      PodBridgeAttachment attachment, @Nullable NodePods pods, List<RunningPod> runningPods) {
     var listed = listed(pods, attachment);
     if (listed != null) {
       return PolicyPodAttributes.of(listed);

@@ -10,14 +10,14 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.NetworkPolicy.Tier;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.ChainRule;
-import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
-import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.Verdict;
+import io.selvedge.plan.policy.CompiledPolicyPart.Chain;
+import io.selvedge.plan.policy.CompiledPolicyPart.ChainRule;
+import io.selvedge.plan.policy.CompiledPolicyPart.ConnectionSide;
+import io.selvedge.plan.policy.CompiledPolicyPart.Hook;
+import io.selvedge.plan.policy.CompiledPolicyPart.Match;
+import io.selvedge.plan.policy.CompiledPolicyPart.Verdict;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,7 +51,7 @@ final class PolicyChainBuilder {
 
   private final ReferenceCountListener listener;
   private final Map<String, Chain> chains = new HashMap<>();
-  private final Map<String, PolicySetDefinition> sets = new HashMap<>();
+  private final Map<String, PolicyNftSetDefinition> sets = new HashMap<>();
 
   /** The version of the policy from which each policy chain was built. */
   private final Map<String, NetworkPolicy> sources = new HashMap<>();
@@ -63,7 +63,7 @@ final class PolicyChainBuilder {
   interface ReferenceCountListener {
     void chainChanged(Chain chain, int sign);
 
-    void setChanged(String name, PolicySetDefinition set, int sign);
+    void setChanged(String name, PolicyNftSetDefinition set, int sign);
   }
 
   /** A policy that selects a pod, or may select it if {@code certain} is false. */
@@ -211,7 +211,7 @@ final class PolicyChainBuilder {
 
   private static String chainName(
       SelectingPolicy selection, Direction direction, ActionVerdicts targets) {
-    return PolicySetDefinition.uniqueName(
+    return PolicyNftSetDefinition.uniqueName(
         "policy",
         List.of(
             selection.policy().namespace(),
@@ -288,7 +288,7 @@ final class PolicyChainBuilder {
     for (var peer : rule.peers()) {
       switch (peer) {
         case Peer.PodSelectorPeer(var selector) -> {
-          var selected = set(new PolicySetDefinition.SelectedPods(selector, required));
+          var selected = set(new PolicyNftSetDefinition.SelectedPods(selector, required));
           alternatives.add(List.of(new Match.AddressSetMatch(side, selected, false)));
           if (required == TriStateMatch.MAYBE
               || (selector.namespaces().requirements().isEmpty()
@@ -318,7 +318,7 @@ final class PolicyChainBuilder {
             alternatives.add(List.of(new Match.PortRangeMatch(protocol, first, last)));
         case Port.NamedContainerPort named -> {
           boolean localOnly = direction == Direction.INGRESS;
-          var ports = set(new PolicySetDefinition.NamedPorts(named, localOnly));
+          var ports = set(new PolicyNftSetDefinition.NamedPorts(named, localOnly));
           alternatives.add(List.of(new Match.NamedPortSetMatch(ports)));
           if (required == TriStateMatch.MAYBE) {
             addUnknownPorts(named, localOnly, alternatives);
@@ -335,7 +335,7 @@ final class PolicyChainBuilder {
     var unknown =
         new Match.AddressSetMatch(
             ConnectionSide.SERVER,
-            set(PolicySetDefinition.PolicyIndependentSet.UNKNOWN_PORTS),
+            set(PolicyNftSetDefinition.PolicyIndependentSet.UNKNOWN_PORTS),
             false);
     for (var protocol : TransportProtocol.values()) {
       if (named.protocol() == null || named.protocol() == protocol) {
@@ -351,9 +351,9 @@ final class PolicyChainBuilder {
 
   private List<Match> unclaimedPod(ConnectionSide side) {
     return List.of(
-        new Match.CidrSetMatch(side, set(PolicySetDefinition.PolicyIndependentSet.POD_CIDRS)),
+        new Match.CidrSetMatch(side, set(PolicyNftSetDefinition.PolicyIndependentSet.POD_CIDRS)),
         new Match.AddressSetMatch(
-            side, set(PolicySetDefinition.PolicyIndependentSet.CLAIMED), true));
+            side, set(PolicyNftSetDefinition.PolicyIndependentSet.CLAIMED), true));
   }
 
   /** Adds disjoint CIDRs that cover the addresses of a CIDR outside the exceptions. */
@@ -367,7 +367,7 @@ final class PolicyChainBuilder {
     }
   }
 
-  private String set(PolicySetDefinition set) {
+  private String set(PolicyNftSetDefinition set) {
     var name = set.setName();
     if (sets.putIfAbsent(name, set) == null) {
       listener.setChanged(name, set, 1);
@@ -379,8 +379,8 @@ final class PolicyChainBuilder {
   /** Returns a chain with these rules. */
   private String sharedChain(Direction direction, List<ChainRule> rules) {
     var name =
-        PolicySetDefinition.uniqueName(
-            direction == Direction.INGRESS ? "ingress" : "egress", Texts.of(rules));
+        PolicyNftSetDefinition.uniqueName(
+            direction == Direction.INGRESS ? "ingress" : "egress", TextFormatting.of(rules));
     if (!chains.containsKey(name)) {
       define(new Chain(name, rules));
     }

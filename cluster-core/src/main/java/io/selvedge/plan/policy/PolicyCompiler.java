@@ -8,13 +8,13 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.NetworkPolicy.Tier;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodSelector;
-import io.selvedge.plan.policy.PolicyResource.AddressElement;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
-import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.CidrElement;
-import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
-import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
+import io.selvedge.plan.policy.CompiledPolicyPart.AddressElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
+import io.selvedge.plan.policy.CompiledPolicyPart.Chain;
+import io.selvedge.plan.policy.CompiledPolicyPart.CidrElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.Hook;
+import io.selvedge.plan.policy.CompiledPolicyPart.NamedPortSetElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.PodChainBinding;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles the network policies that select this node's pods into {@link PolicyResource}s, and
+ * Compiles the network policies that select this node's pods into {@link CompiledPolicyPart}s, and
  * computes the change for each new state. The result depends only on the latest inputs.
  *
  * <p>An update compares the inputs with the previous inputs and processes only the differences. The
@@ -46,18 +46,18 @@ public final class PolicyCompiler {
   private final Map<String, Map<IpAddress, PolicyPodAttributes>> pods = new HashMap<>();
 
   private final PodLabelIndex podsByLabel = new PodLabelIndex();
-  private final SelectorIndex<PolicySetDefinition> sets = new SelectorIndex<>();
-  private final SelectorIndex<NetworkPolicy> policiesBySubject = new SelectorIndex<>();
+  private final LabelSelectorIndex<PolicyNftSetDefinition> sets = new LabelSelectorIndex<>();
+  private final LabelSelectorIndex<NetworkPolicy> policiesBySubject = new LabelSelectorIndex<>();
   private final Map<IpAddress, PodAddressChainBinding> assignments = new HashMap<>();
 
   /** The net change of the current update: +1 for an added resource, -1 for a removed one. */
-  private Map<PolicyResource, Integer> delta = new LinkedHashMap<>();
+  private Map<CompiledPolicyPart, Integer> delta = new LinkedHashMap<>();
 
   private Map<String, NetworkPolicy> policies = Map.of();
   private PodMatcher matcher = new PodMatcher(Map.of(), false);
   private PodByAddressResolver.PodNetworks networks = PodByAddressResolver.PodNetworks.NONE;
   private Map<IpAddress, PodByAddressResolver.LocalPod> localPods = Map.of();
-  private GatewayAddressSubstitutions substitutions = GatewayAddressSubstitutions.NONE;
+  private PolicyNatAddressMap substitutions = PolicyNatAddressMap.NONE;
   private boolean hasSnapshot;
 
   /**
@@ -68,10 +68,10 @@ public final class PolicyCompiler {
   private record SharedPodChains(String id, Map<Hook, String> chains) {}
 
   /** The class of a local address, with its chain assignments followed by its open port. */
-  private record PodAddressChainBinding(String classId, List<PolicyResource> resources) {}
+  private record PodAddressChainBinding(String classId, List<CompiledPolicyPart> resources) {}
 
   /** Applies a new state, and returns the change from the previous state's resources. */
-  public CompiledPolicyDelta update(PolicyInputs inputs) {
+  public CompiledPolicyDelta update(PolicyCompilerInputs inputs) {
     var snapshot = inputs.policies().snapshot();
     var previousPods = resolver.update(inputs);
     var stale = new TreeSet<IpAddress>();
@@ -92,16 +92,16 @@ public final class PolicyCompiler {
     reassign(stale, reselecting);
     chains.deleteUnused();
 
-    var removed = new ArrayList<PolicyResource>();
-    var added = new ArrayList<PolicyResource>();
+    var removed = new ArrayList<CompiledPolicyPart>();
+    var added = new ArrayList<CompiledPolicyPart>();
     delta.forEach((resource, sign) -> (sign < 0 ? removed : added).add(resource));
     delta = new LinkedHashMap<>();
     return new CompiledPolicyDelta(removed, added);
   }
 
   /** Returns all resources of the latest state. The list is computed on each call. */
-  public List<PolicyResource> resources() {
-    var all = new ArrayList<PolicyResource>(chains.all());
+  public List<CompiledPolicyPart> resources() {
+    var all = new ArrayList<CompiledPolicyPart>(chains.all());
     sets.forEach((name, set) -> allElements(name, set, all::add));
     assignments.values().forEach(assignment -> all.addAll(assignment.resources()));
     return all;
@@ -123,7 +123,7 @@ public final class PolicyCompiler {
 
   private void recordNetworkSets(int sign) {
     sets.forEach((name, set) -> {
-      if (set instanceof PolicySetDefinition.PolicyIndependentSet) {
+      if (set instanceof PolicyNftSetDefinition.PolicyIndependentSet) {
         allElements(name, set, element -> record(element, sign));
       }
     });
@@ -180,7 +180,7 @@ public final class PolicyCompiler {
           namespace,
           null,
           (name, set) -> {
-            if (set instanceof PolicySetDefinition.SelectedPods(var selector, _)
+            if (set instanceof PolicyNftSetDefinition.SelectedPods(var selector, _)
                 && affected.test(selector)) {
               members.forEach((address, pod) -> {
                 elements(name, set, before, address, pod, each -> record(each, -1));
@@ -219,7 +219,7 @@ public final class PolicyCompiler {
   /** Returns whether a change to a NetworkPolicy affects only the policy's own chains. */
   private boolean differOnlyInRules(NetworkPolicy before, NetworkPolicy after) {
     boolean keepsSubstitutions =
-        substitutions.equals(GatewayAddressSubstitutions.NONE)
+        substitutions.equals(PolicyNatAddressMap.NONE)
             || Objects.equals(
                 before.rules().get(Direction.EGRESS), after.rules().get(Direction.EGRESS));
     boolean namespaced = before.tier() == Tier.NAMESPACE && after.tier() == Tier.NAMESPACE;
@@ -269,7 +269,7 @@ public final class PolicyCompiler {
       parts.add(Boolean.toString(each.certain()));
     }
     return built.computeIfAbsent(
-        PolicySetDefinition.uniqueName("class", parts),
+        PolicyNftSetDefinition.uniqueName("class", parts),
         id -> new SharedPodChains(id, build(pod, selections)));
   }
 
@@ -281,7 +281,7 @@ public final class PolicyCompiler {
     }
     var local = localPods.get(address);
     if (local != null && podClass != null) {
-      var resources = new ArrayList<PolicyResource>();
+      var resources = new ArrayList<CompiledPolicyPart>();
       podClass
           .chains()
           .forEach((hook, chain) -> resources.add(new PodChainBinding(address, hook, chain)));
@@ -325,7 +325,7 @@ public final class PolicyCompiler {
     return byHook;
   }
 
-  private void recordAssignments(List<PolicyResource> resources, int sign) {
+  private void recordAssignments(List<CompiledPolicyPart> resources, int sign) {
     for (var resource : resources) {
       record(resource, sign);
       if (resource instanceof PodChainBinding assignment) {
@@ -335,25 +335,26 @@ public final class PolicyCompiler {
   }
 
   private void recordPod(IpAddress address, PolicyPodAttributes pod, int sign) {
-    Consumer<PolicyResource> out = element -> record(element, sign);
+    Consumer<CompiledPolicyPart> out = element -> record(element, sign);
     sets.forEachCandidate(
         pod.namespace(),
         pod.labels(),
         (name, set) -> elements(name, set, matcher, address, pod, out));
   }
 
-  private void record(PolicyResource resource, int sign) {
+  private void record(CompiledPolicyPart resource, int sign) {
     if (delta.merge(resource, sign, Integer::sum) == 0) {
       delta.remove(resource);
     }
   }
 
-  private void allElements(String name, PolicySetDefinition set, Consumer<PolicyResource> out) {
-    if (set == PolicySetDefinition.PolicyIndependentSet.POD_CIDRS) {
+  private void allElements(
+      String name, PolicyNftSetDefinition set, Consumer<CompiledPolicyPart> out) {
+    if (set == PolicyNftSetDefinition.PolicyIndependentSet.POD_CIDRS) {
       networks.cidrs().forEach(cidr -> out.accept(new CidrElement(name, cidr)));
       return;
     }
-    if (set == PolicySetDefinition.PolicyIndependentSet.CLAIMED) {
+    if (set == PolicyNftSetDefinition.PolicyIndependentSet.CLAIMED) {
       networks.nodeAddresses().forEach(each -> out.accept(new AddressElement(name, each)));
     }
     var only = PodMatcher.onlyNamespace(set.selector());
@@ -367,7 +368,7 @@ public final class PolicyCompiler {
       return;
     }
     pods.forEach((namespace, members) -> {
-      if (!(set instanceof PolicySetDefinition.SelectedPods(var selector, _))
+      if (!(set instanceof PolicyNftSetDefinition.SelectedPods(var selector, _))
           || matcher.matchNamespace(selector.namespaces(), namespace) != TriStateMatch.NO) {
         members.forEach((address, pod) -> elements(name, set, matcher, address, pod, out));
       }
@@ -377,13 +378,13 @@ public final class PolicyCompiler {
   /** Passes the elements that one pod address contributes to a set. */
   private void elements(
       String name,
-      PolicySetDefinition set,
+      PolicyNftSetDefinition set,
       PodMatcher labels,
       IpAddress address,
       PolicyPodAttributes pod,
-      Consumer<PolicyResource> out) {
+      Consumer<CompiledPolicyPart> out) {
     var ports = pod.ports();
-    if (set instanceof PolicySetDefinition.NamedPorts(var named, var localOnly)) {
+    if (set instanceof PolicyNftSetDefinition.NamedPorts(var named, var localOnly)) {
       if (ports != null && (!localOnly || localPods.containsKey(address))) {
         for (int i = 0; i < ports.size(); i++) {
           var port = ports.get(i);
@@ -397,12 +398,12 @@ public final class PolicyCompiler {
       return;
     }
     boolean member;
-    if (set instanceof PolicySetDefinition.SelectedPods(var selector, var required)) {
+    if (set instanceof PolicyNftSetDefinition.SelectedPods(var selector, var required)) {
       member = labels.match(selector, pod).compareTo(required) >= 0;
-    } else if (set == PolicySetDefinition.PolicyIndependentSet.CLAIMED) {
+    } else if (set == PolicyNftSetDefinition.PolicyIndependentSet.CLAIMED) {
       member = networks.contains(address) && !networks.nodeAddresses().contains(address);
     } else {
-      member = set == PolicySetDefinition.PolicyIndependentSet.UNKNOWN_PORTS && ports == null;
+      member = set == PolicyNftSetDefinition.PolicyIndependentSet.UNKNOWN_PORTS && ports == null;
     }
     if (member) {
       out.accept(new AddressElement(name, address));
@@ -417,7 +418,7 @@ public final class PolicyCompiler {
     }
 
     @Override
-    public void setChanged(String name, PolicySetDefinition set, int sign) {
+    public void setChanged(String name, PolicyNftSetDefinition set, int sign) {
       if (sign > 0) {
         sets.put(set.selector(), name, set);
       } else {

@@ -47,21 +47,21 @@ public final class PolicyEvaluator {
   }
 
   /** Returns whether both the client's egress and the server's ingress allow a connection. */
-  public boolean allows(PolicyConnection connection) {
+  public boolean allows(PolicyEvaluatedFlow connection) {
     return evaluate(connection, Direction.EGRESS).allowed()
         && evaluate(connection, Direction.INGRESS).allowed();
   }
 
   /** Returns the verdict for the client's egress or for the server's ingress. */
-  public PolicyDecision evaluate(PolicyConnection connection, Direction direction) {
+  public NetworkPolicyVerdict evaluate(PolicyEvaluatedFlow connection, Direction direction) {
     var relation = connection.relation();
-    if (relation == PolicyConnection.ExemptionReason.SAME_POD
-        || relation == PolicyConnection.ExemptionReason.FROM_OWN_NODE) {
-      return new PolicyDecision.Exempt(relation);
+    if (relation == PolicyEvaluatedFlow.ExemptionReason.SAME_POD
+        || relation == PolicyEvaluatedFlow.ExemptionReason.FROM_OWN_NODE) {
+      return new NetworkPolicyVerdict.Exempt(relation);
     }
     var pod = (direction == Direction.EGRESS ? connection.client() : connection.server()).pod();
     if (pod == null) {
-      return new PolicyDecision.NoPolicy();
+      return new NetworkPolicyVerdict.NoPolicy();
     }
     var decision = orderedTier(Tier.ADMIN, pod, connection, direction);
     if (decision == null) {
@@ -70,7 +70,7 @@ public final class PolicyEvaluator {
     if (decision == null) {
       decision = orderedTier(Tier.BASELINE, pod, connection, direction);
     }
-    return decision == null ? new PolicyDecision.NoPolicy() : decision;
+    return decision == null ? new NetworkPolicyVerdict.NoPolicy() : decision;
   }
 
   /** Returns a faster evaluator that is valid only for one direction of one pod. */
@@ -91,8 +91,8 @@ public final class PolicyEvaluator {
   }
 
   /** Returns the verdict of the Admin or Baseline tier, or null if the next tier decides. */
-  private @Nullable PolicyDecision orderedTier(
-      Tier tier, PolicyPodAttributes pod, PolicyConnection connection, Direction direction) {
+  private @Nullable NetworkPolicyVerdict orderedTier(
+      Tier tier, PolicyPodAttributes pod, PolicyEvaluatedFlow connection, Direction direction) {
     boolean mayHavePassed = false;
     for (var policy : selecting(tier, pod, direction)) {
       var selected = matcher.match(policy.subject(), pod);
@@ -100,18 +100,18 @@ public final class PolicyEvaluator {
       for (int index = 0; index < rules.size(); index++) {
         var rule = rules.get(index);
         if (deniesAll(rule)) {
-          return new PolicyDecision.ByRule(false, policy, index, rule, true);
+          return new NetworkPolicyVerdict.ByRule(false, policy, index, rule, true);
         }
         var match = selected.and(match(rule, connection, direction));
         if (rule.action() == Action.DENY && match != TriStateMatch.NO) {
           boolean assumed = match == TriStateMatch.MAYBE || mayHavePassed;
-          return new PolicyDecision.ByRule(false, policy, index, rule, assumed);
+          return new NetworkPolicyVerdict.ByRule(false, policy, index, rule, assumed);
         }
         if (match == TriStateMatch.YES) {
           // After a Pass rule that may have matched, the next tier must agree as well.
           return rule.action() == Action.PASS || mayHavePassed
               ? null
-              : new PolicyDecision.ByRule(true, policy, index, rule, false);
+              : new NetworkPolicyVerdict.ByRule(true, policy, index, rule, false);
         }
         mayHavePassed |= rule.action() == Action.PASS && match == TriStateMatch.MAYBE;
       }
@@ -120,16 +120,16 @@ public final class PolicyEvaluator {
   }
 
   /** Returns the verdict of the NetworkPolicies, or null if they do not isolate the pod. */
-  private @Nullable PolicyDecision namespaceTier(
-      PolicyPodAttributes pod, PolicyConnection connection, Direction direction) {
+  private @Nullable NetworkPolicyVerdict namespaceTier(
+      PolicyPodAttributes pod, PolicyEvaluatedFlow connection, Direction direction) {
     var isolating = selecting(Tier.NAMESPACE, pod, direction);
     var isolated = TriStateMatch.NO;
     for (var policy : isolating) {
       isolated = isolated.or(matcher.match(policy.subject(), pod));
     }
-    if (connection.relation() == PolicyConnection.ExemptionReason.TO_OWN_NODE) {
+    if (connection.relation() == PolicyEvaluatedFlow.ExemptionReason.TO_OWN_NODE) {
       return isolated == TriStateMatch.YES
-          ? new PolicyDecision.Exempt(connection.relation())
+          ? new NetworkPolicyVerdict.Exempt(connection.relation())
           : null;
     }
     boolean assumed = isolated == TriStateMatch.MAYBE;
@@ -139,12 +139,12 @@ public final class PolicyEvaluator {
         var rule = rules.get(index);
         var match = matcher.match(policy.subject(), pod).and(match(rule, connection, direction));
         if (match == TriStateMatch.YES) {
-          return new PolicyDecision.ByRule(true, policy, index, rule, false);
+          return new NetworkPolicyVerdict.ByRule(true, policy, index, rule, false);
         }
         assumed |= match == TriStateMatch.MAYBE;
       }
     }
-    return isolating.isEmpty() ? null : new PolicyDecision.Isolated(isolating, assumed);
+    return isolating.isEmpty() ? null : new NetworkPolicyVerdict.Isolated(isolating, assumed);
   }
 
   /** Returns whether a rule fails closed because it denies or passes an unsupported peer. */
@@ -153,7 +153,7 @@ public final class PolicyEvaluator {
         && rule.peers().stream().anyMatch(Peer.UnsupportedPeer.class::isInstance);
   }
 
-  private TriStateMatch match(Rule rule, PolicyConnection connection, Direction direction) {
+  private TriStateMatch match(Rule rule, PolicyEvaluatedFlow connection, Direction direction) {
     var other = direction == Direction.EGRESS ? connection.server() : connection.client();
     var peers = TriStateMatch.of(rule.peers().isEmpty());
     for (var peer : rule.peers()) {
@@ -166,7 +166,7 @@ public final class PolicyEvaluator {
     return peers.and(ports);
   }
 
-  private TriStateMatch matchPeer(Peer peer, PolicyConnection.End end) {
+  private TriStateMatch matchPeer(Peer peer, PolicyEvaluatedFlow.End end) {
     var pod = end.pod();
     var address = end.address();
     return switch (peer) {
@@ -181,7 +181,7 @@ public final class PolicyEvaluator {
     };
   }
 
-  private static TriStateMatch matchPort(Port port, PolicyConnection connection) {
+  private static TriStateMatch matchPort(Port port, PolicyEvaluatedFlow connection) {
     var protocol = connection.protocol();
     int number = connection.port();
     return switch (port) {

@@ -35,9 +35,9 @@ public final class ClusterSetServicePlanner {
    * addresses comes from the exports, so it stays current while the API server is unavailable. The
    * topology hints and annotations of the local Service do not apply.
    */
-  ServicePlanner derived(ServiceSpec derived) {
+  ServiceLoadBalancingPlanner derived(ServiceSpec derived) {
     var ports = service.ports();
-    var candidates = new ArrayList<EndpointCandidate>();
+    var candidates = new ArrayList<ServiceEndpointCandidate>();
     for (var exporter : service.exporters()) {
       for (var each : endpointsOf(exporter, ports)) {
         var attributes = each.pod().attributes().withHints(List.of(), List.of());
@@ -60,10 +60,12 @@ public final class ClusterSetServicePlanner {
                 : ServiceSpec.TrafficDistribution.NEAREST,
             nearness,
             service.internalLocal());
-    return new ServicePlanner(spec.withExport(service.oldest()), candidates, endpoints.locality());
+    return new ServiceLoadBalancingPlanner(
+        spec.withExport(service.oldest()), candidates, endpoints.locality());
   }
 
-  private List<EndpointCandidate> endpointsOf(Exporter exporter, Set<ServiceSpec.Port> ports) {
+  private List<ServiceEndpointCandidate> endpointsOf(
+      Exporter exporter, Set<ServiceSpec.Port> ports) {
     return endpoints.of(exporter, ports).stream()
         .filter(each -> ClusterSetService.hasFamily(exporter, each.address()))
         .toList();

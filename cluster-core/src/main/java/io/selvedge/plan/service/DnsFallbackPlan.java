@@ -3,13 +3,13 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -65,7 +65,8 @@ public record DnsFallbackPlan(
   }
 
   /** Computes the plan of a node whose pods reach its DNS server on the given path. */
-  public static DnsFallbackPlan of(ServiceDnsSnapshot facts, Mode mode, PodDnsAddresses path) {
+  public static DnsFallbackPlan of(
+      ServiceDnsSnapshot facts, Mode mode, NodeDnsServerAddresses path) {
     var own = facts.view().nodeGrant(facts.plan().self());
     if (own == null || mode == Mode.OFF) {
       return NONE;
@@ -80,7 +81,7 @@ public record DnsFallbackPlan(
     }
     var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
     var redirects = new ArrayList<Redirect>();
-    for (var address : Immutable.concat(path.servers(), path.clusterIps())) {
+    for (var address : ImmutableCopies.concat(path.servers(), path.clusterIps())) {
       var server = servers.stream().filter(address::hasFamilyOf).findFirst();
       var gateway = Cidr.gatewayFor(address, own.podCidrs());
       if (server.isPresent() && gateway.isPresent()) {
@@ -97,14 +98,14 @@ public record DnsFallbackPlan(
         mode == Mode.SITE
             ? facts.plan().peers().values().stream()
                 .filter(peer -> isSitePeer(facts, own, peer))
-                .map(PeerPlan::peer)
-            : Stream.<Subject>empty();
+                .map(PeerTunnelPlan::peer)
+            : Stream.<RecordSubjectId>empty();
     var connectors = ConnectorRanker.forReaching(facts.plan().self(), facts.view()).stream();
     return Stream.concat(sitePeers, connectors)
         .filter(node -> podPeer(facts, node) != null)
         .filter(node ->
-            facts.links().getOrDefault(node, DampedPeerState.STABLE).state()
-                != DampedPeerState.State.DOWN)
+            facts.links().getOrDefault(node, FlapDampedLinkState.STABLE).state()
+                != FlapDampedLinkState.State.DOWN)
         .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
         .flatMap(grant -> gateways(facts, grant).stream())
         .toList();
@@ -124,14 +125,14 @@ public record DnsFallbackPlan(
   }
 
   /** Returns the peer plan of a node, or null unless pods of both nodes may communicate. */
-  private static @Nullable PeerPlan podPeer(ServiceDnsSnapshot facts, Subject node) {
+  private static @Nullable PeerTunnelPlan podPeer(ServiceDnsSnapshot facts, RecordSubjectId node) {
     var peer = facts.plan().peers().get(node);
     return peer == null || peer.pods().isEmpty() ? null : peer;
   }
 
-  private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerPlan peer) {
+  private static boolean isSitePeer(ServiceDnsSnapshot facts, NodeGrant own, PeerTunnelPlan peer) {
     var other = facts.view().nodeGrant(peer.peer());
-    return peer.kind() == PeerPlan.PeeringReason.COMMUNITY
+    return peer.kind() == PeerTunnelPlan.PeeringReason.COMMUNITY
         && other != null
         && other.isEdge()
         && Objects.equals(own.site(), other.site());
@@ -144,7 +145,9 @@ public record DnsFallbackPlan(
   public static List<IpAddress> gateways(ServiceDnsSnapshot facts, NodeGrant node) {
     var settings = facts.view().fabricSettings();
     boolean calico =
-        !node.isEdge() && settings != null && settings.cloud().cni() == CloudNetwork.Cni.CALICO;
+        !node.isEdge()
+            && settings != null
+            && settings.cloud().cni() == CloudPodNetworkSettings.Cni.CALICO;
     var cidrs =
         node.podCidrs().stream()
             .filter(cidr -> !calico || cidr.length() == cidr.base().bits())

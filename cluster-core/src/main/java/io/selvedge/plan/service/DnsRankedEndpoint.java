@@ -5,21 +5,21 @@ package io.selvedge.plan.service;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
-import io.selvedge.plan.service.EndpointSelector.Verdict;
+import io.selvedge.plan.service.ServiceEndpointSelector.Verdict;
 import java.util.Comparator;
 import java.util.List;
 
 /**
- * A Service endpoint with its rank in DNS answers. Unlike {@link EndpointSelector}, DNS omits only
- * endpoints that are not ready and still lists unreachable ones, because the members of a
- * StatefulSet must find each other during a network partition.
+ * A Service endpoint with its rank in DNS answers. Unlike {@link ServiceEndpointSelector}, DNS
+ * omits only endpoints that are not ready and still lists unreachable ones, because the members of
+ * a StatefulSet must find each other during a network partition.
  *
  * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if
  *     no topology preference applies
  * @param omitted whether the endpoint of a global Service is left out regardless of its verdict
  */
 public record DnsRankedEndpoint(
-    EndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
+    ServiceEndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
   /**
    * The endpoint selection results in the order in which DNS answers list them, best first. Results
    * that exclude an endpoint from DNS answers come last.
@@ -41,10 +41,10 @@ public record DnsRankedEndpoint(
           .thenComparing(DnsRankedEndpoint::nearness);
 
   static DnsRankedEndpoint of(
-      EndpointCandidate candidate,
+      ServiceEndpointCandidate candidate,
       ServiceSpec spec,
       boolean nearest,
-      EndpointReachabilityView locality) {
+      EndpointReachabilitySnapshot locality) {
     var pod = candidate.pod();
     var steps =
         !spec.options().topologyLevels().isEmpty()
@@ -76,7 +76,7 @@ public record DnsRankedEndpoint(
   }
 
   private static Verdict verdict(
-      EndpointCandidate candidate, ServiceSpec spec, EndpointReachabilityView locality) {
+      ServiceEndpointCandidate candidate, ServiceSpec spec, EndpointReachabilitySnapshot locality) {
     var condition = candidate.pod().attributes().condition();
     if (candidate.isGone()) {
       return Verdict.STALE;
@@ -85,7 +85,7 @@ public record DnsRankedEndpoint(
       return condition == EndpointCondition.DRAINING ? Verdict.DRAINING : Verdict.UNREADY;
     }
     var route = locality.route(candidate);
-    return route.reach() == EndpointReachabilityView.Reachability.NONE
+    return route.reach() == EndpointReachabilitySnapshot.Reachability.NONE
         ? Verdict.NOT_ALLOWED
         : switch (route.link().state()) {
           case STABLE -> Verdict.CHOSEN;

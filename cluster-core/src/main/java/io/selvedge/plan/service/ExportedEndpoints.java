@@ -3,8 +3,8 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.service.GlobalService.Exporter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -22,17 +22,18 @@ import org.jspecify.annotations.Nullable;
  */
 record ExportedEndpoints(
     @Nullable ServiceSpec local,
-    Map<Subject, List<LocalServicePods.Entry>> claims,
-    EndpointReachabilityView locality) {
+    Map<RecordSubjectId, List<LocalServicePods.Entry>> claims,
+    EndpointReachabilitySnapshot locality) {
 
   /** Returns the local endpoints with their nodes' corrections, or the exported endpoints. */
-  List<EndpointCandidate> of(Exporter exporter) {
+  List<ServiceEndpointCandidate> of(Exporter exporter) {
     if (exporter.isRemote() || local == null) {
       return exporter.endpoints().stream()
-          .map(each -> new EndpointCandidate(each.pod(), each.address(), null, false, exporter))
+          .map(each ->
+              new ServiceEndpointCandidate(each.pod(), each.address(), null, false, exporter))
           .toList();
     }
-    return EndpointCandidate.of(local, claims, locality).stream()
+    return ServiceEndpointCandidate.of(local, claims, locality).stream()
         .map(each -> each.exportedBy(exporter, each.pod()))
         .toList();
   }
@@ -41,10 +42,10 @@ record ExportedEndpoints(
    * Returns the endpoints with their target ports for the merged ports. An endpoint serves only the
    * ports whose protocol and number its cluster has.
    */
-  List<EndpointCandidate> of(Exporter exporter, Collection<ServiceSpec.Port> ports) {
+  List<ServiceEndpointCandidate> of(Exporter exporter, Collection<ServiceSpec.Port> ports) {
     var matching = new HashMap<String, ServiceSpec.Port>();
     ports.forEach(port -> matching.compute(port.name(), (_, _) -> exporter.matching(port)));
-    var candidates = new ArrayList<EndpointCandidate>();
+    var candidates = new ArrayList<ServiceEndpointCandidate>();
     for (var each : of(exporter)) {
       var targets = new TreeMap<>(Map.of(ServiceSpec.PodAttributes.OTHER_PORTS, 0));
       matching.forEach((name, own) -> targets.put(name, each.pod().target(own)));
@@ -56,9 +57,9 @@ record ExportedEndpoints(
   }
 
   /** Ranks an endpoint for DNS. A remote endpoint that this node may not reach is omitted. */
-  DnsRankedEndpoint rank(EndpointCandidate candidate, ServiceSpec spec, boolean nearest) {
+  DnsRankedEndpoint rank(ServiceEndpointCandidate candidate, ServiceSpec spec, boolean nearest) {
     var ranked = DnsRankedEndpoint.of(candidate, spec, nearest, locality);
-    return candidate.isRemote() && ranked.verdict() == EndpointSelector.Verdict.NOT_ALLOWED
+    return candidate.isRemote() && ranked.verdict() == ServiceEndpointSelector.Verdict.NOT_ALLOWED
         ? ranked.omit()
         : ranked;
   }

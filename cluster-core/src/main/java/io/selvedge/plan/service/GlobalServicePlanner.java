@@ -36,9 +36,9 @@ public final class GlobalServicePlanner {
    * only the addresses, so that ports and endpoints follow the exports while the API server is
    * unavailable. Within the own cluster, the policies of the local Service apply.
    */
-  ServicePlanner derived(ServiceSpec derived) {
+  ServiceLoadBalancingPlanner derived(ServiceSpec derived) {
     var ports = service.ports();
-    var candidates = new ArrayList<EndpointCandidate>();
+    var candidates = new ArrayList<ServiceEndpointCandidate>();
     service.merged().forEach(exporter -> candidates.addAll(endpoints.of(exporter, ports)));
     var local = endpoints.local();
     var policy =
@@ -52,7 +52,7 @@ public final class GlobalServicePlanner {
             policy.distribution(),
             policy.options().topologyLevels(),
             policy.options().internalLocal());
-    return new ServicePlanner(spec, candidates, endpoints.locality());
+    return new ServiceLoadBalancingPlanner(spec, candidates, endpoints.locality());
   }
 
   /** Returns a Service that has the name, addresses and ports of another, and these policies. */

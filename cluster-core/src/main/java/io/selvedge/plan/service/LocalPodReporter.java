@@ -7,10 +7,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.LocalServicePods.Entry;
 import io.selvedge.model.LocalServicePods.ReportedState;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.EndpointFlag;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.service.RunningPod.Readiness;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.service.TrustedServices.TrustedService;
@@ -52,7 +52,7 @@ public final class LocalPodReporter {
   static final long DISCONNECTED_AFTER_MILLIS = 20_000;
 
   /** The time that a reconnected kubelet gets to report its pods to the API server. */
-  static final long RECONNECT_GRACE_MILLIS = NodeUnknownEndpointTracker.KUBELET_SYNC_MILLIS;
+  static final long RECONNECT_GRACE_MILLIS = UnreachableNodeEndpointTracker.KUBELET_SYNC_MILLIS;
 
   /** The maximum size of all entries in bytes, which leaves room for the record's header. */
   private static final int BYTES_MAX = 15_000;
@@ -65,7 +65,7 @@ public final class LocalPodReporter {
   /** The time of appearance of a pod that the API knows or may know. */
   private static final long KNOWN_TO_API = Long.MIN_VALUE;
 
-  private final Subject self;
+  private final RecordSubjectId self;
   private final Set<String> relevantServices = new TreeSet<>();
 
   /** The time at which each pod first appeared, by {@code namespace/name}. */
@@ -96,7 +96,7 @@ public final class LocalPodReporter {
    *
    * @param reported the report that the previous process on this node published
    */
-  public LocalPodReporter(Subject self, LocalServicePods reported, long now) {
+  public LocalPodReporter(RecordSubjectId self, LocalServicePods reported, long now) {
     this.self = self;
     this.reported = reported;
     this.cutOffChangedAt = now;

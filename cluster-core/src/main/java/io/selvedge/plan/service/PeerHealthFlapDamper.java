@@ -3,7 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.FlapDampingPolicy;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import java.util.HashMap;
@@ -34,11 +34,11 @@ public final class PeerHealthFlapDamper {
   private static final FlapDampingPolicy HOLD_DOWN =
       new FlapDampingPolicy(PROBATION_MILLIS, PROBATION_MAX_MILLIS, RESET_MILLIS + 1);
 
-  private final Map<Subject, PeerState> peerStates = new HashMap<>();
-  private Map<Subject, ProbeResult> probeResults = Map.of();
+  private final Map<RecordSubjectId, PeerState> peerStates = new HashMap<>();
+  private Map<RecordSubjectId, ProbeResult> probeResults = Map.of();
 
   /** The last result of {@link #at}, which is valid until {@link #linksValidUntil}. */
-  private @Nullable Map<Subject, DampedPeerState> links;
+  private @Nullable Map<RecordSubjectId, FlapDampedLinkState> links;
 
   private long linksValidUntil;
 
@@ -55,7 +55,8 @@ public final class PeerHealthFlapDamper {
    * @param probation the time for which the peer must be healthy before its link is stable again; 0
    *     if it has never failed
    */
-  private record PeerState(PathHealth health, long since, long probation, DampedPeerState link) {
+  private record PeerState(
+      PathHealth health, long since, long probation, FlapDampedLinkState link) {
     PeerState updated(ProbeResult probed, long now) {
       var next = probed.health() == PathHealth.UNKNOWN ? health : probed.health();
       long wait = probation;
@@ -65,7 +66,7 @@ public final class PeerHealthFlapDamper {
       var moved =
           probed.distance() == link.distance()
               ? link
-              : new DampedPeerState(link.state(), probed.distance(), now);
+              : new FlapDampedLinkState(link.state(), probed.distance(), now);
       return new PeerState(next, next == health ? since : now, wait, moved);
     }
 
@@ -73,10 +74,12 @@ public final class PeerHealthFlapDamper {
       var state =
           switch (health) {
             case DOWN ->
-                now < due() ? DampedPeerState.State.INTERRUPTED : DampedPeerState.State.DOWN;
-            case DEGRADED -> DampedPeerState.State.FLAPPING;
+                now < due()
+                    ? FlapDampedLinkState.State.INTERRUPTED
+                    : FlapDampedLinkState.State.DOWN;
+            case DEGRADED -> FlapDampedLinkState.State.FLAPPING;
             case HEALTHY, UNKNOWN ->
-                now < due() ? DampedPeerState.State.FLAPPING : DampedPeerState.State.STABLE;
+                now < due() ? FlapDampedLinkState.State.FLAPPING : FlapDampedLinkState.State.STABLE;
           };
       return state == link.state()
           ? this
@@ -84,8 +87,8 @@ public final class PeerHealthFlapDamper {
               health,
               since,
               probation,
-              new DampedPeerState(
-                  state, link.distance(), state == DampedPeerState.State.DOWN ? since : now));
+              new FlapDampedLinkState(
+                  state, link.distance(), state == FlapDampedLinkState.State.DOWN ? since : now));
     }
 
     long due() {
@@ -98,7 +101,7 @@ public final class PeerHealthFlapDamper {
    * map must not be modified afterwards.
    */
   @SuppressWarnings("ReferenceEquality") // the same results change no state
-  public void probed(Map<Subject, ProbeResult> peers, long now) {
+  public void probed(Map<RecordSubjectId, ProbeResult> peers, long now) {
     if (peers == probeResults) {
       return;
     }
@@ -110,15 +113,15 @@ public final class PeerHealthFlapDamper {
             peer,
             peerStates
                 .getOrDefault(
-                    peer, new PeerState(PathHealth.UNKNOWN, now, 0, DampedPeerState.STABLE))
+                    peer, new PeerState(PathHealth.UNKNOWN, now, 0, FlapDampedLinkState.STABLE))
                 .updated(probed, now)));
   }
 
   /** Returns the damped state of the link to each peer, as the same map until one can change. */
-  public Map<Subject, DampedPeerState> at(long now) {
+  public Map<RecordSubjectId, FlapDampedLinkState> at(long now) {
     if (links == null || now >= linksValidUntil) {
       peerStates.replaceAll((_, peerState) -> peerState.at(now));
-      var current = new HashMap<Subject, DampedPeerState>();
+      var current = new HashMap<RecordSubjectId, FlapDampedLinkState>();
       peerStates.forEach((peer, peerState) -> current.put(peer, peerState.link()));
       linksValidUntil = due(now);
       links = Map.copyOf(current);

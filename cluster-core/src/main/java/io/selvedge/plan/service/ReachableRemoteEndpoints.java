@@ -6,14 +6,14 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.service.ImportedServices;
-import io.selvedge.replication.service.TrustedExports;
-import io.selvedge.replication.trust.RemoteEdgeRecordReader;
+import io.selvedge.replication.service.TrustedServiceExports;
+import io.selvedge.replication.trust.RemoteClusterEdgeRecordReader;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -32,7 +32,8 @@ import java.util.stream.Stream;
  * can reach.
  */
 final class ReachableRemoteEndpoints {
-  private static final DampedPeerState DOWN = new DampedPeerState(DampedPeerState.State.DOWN, 0, 0);
+  private static final FlapDampedLinkState DOWN =
+      new FlapDampedLinkState(FlapDampedLinkState.State.DOWN, 0, 0);
 
   private final ImportedServices imports;
 
@@ -46,31 +47,33 @@ final class ReachableRemoteEndpoints {
   private final SortedSet<Cidr> direct = new TreeSet<>();
 
   /** The state of the best link to a connector, which all other traffic to other clusters uses. */
-  private final DampedPeerState connectorLink;
+  private final FlapDampedLinkState connectorLink;
 
   ReachableRemoteEndpoints(
-      View view,
-      Plan plan,
+      TrustedFabricView view,
+      NodeNetworkPlan plan,
       Payload.NodeGrant own,
-      Map<Subject, DampedPeerState> links,
-      TrustedExports exports) {
+      Map<RecordSubjectId, FlapDampedLinkState> links,
+      TrustedServiceExports exports) {
     var clusterSet = view.clusterSet();
     var home = clusterSet.own();
-    Function<Subject, DampedPeerState.State> state =
-        connector -> links.getOrDefault(connector, DampedPeerState.STABLE).state();
+    Function<RecordSubjectId, FlapDampedLinkState.State> state =
+        connector -> links.getOrDefault(connector, FlapDampedLinkState.STABLE).state();
     var connectors =
         exports.isEmpty()
-            ? List.<Subject>of()
+            ? List.<RecordSubjectId>of()
             : ConnectorRanker.forReaching(plan.self(), view).stream()
                 .filter(each -> !own.isEdge() || plan.peers().containsKey(each))
-                .filter(each -> state.apply(each) != DampedPeerState.State.DOWN)
+                .filter(each -> state.apply(each) != FlapDampedLinkState.State.DOWN)
                 .sorted(
-                    Comparator.comparing((Subject each) -> !each.equals(plan.self()))
+                    Comparator.comparing((RecordSubjectId each) -> !each.equals(plan.self()))
                         .thenComparing(state))
                 .toList();
     this.imports = new ImportedServices(view, exports, connectors);
     this.connectorLink =
-        connectors.isEmpty() ? DOWN : new DampedPeerState(state.apply(connectors.getFirst()), 0, 0);
+        connectors.isEmpty()
+            ? DOWN
+            : new FlapDampedLinkState(state.apply(connectors.getFirst()), 0, 0);
     if (home != null && !exports.isEmpty()) {
       var member = own.isEdge() ? own.name() : ClusterSetAdmission.CLOUD_MEMBER;
       home.admission()
@@ -84,7 +87,8 @@ final class ReachableRemoteEndpoints {
           });
       clusterSet.partners().forEach(each -> allowed.put(each.name(), allowedPrefixes(each)));
       var edges = plan.clusterPaths().edges();
-      var tunnels = edges.isEmpty() ? null : RemoteEdgeRecordReader.tunnelsOf(view, plan.self());
+      var tunnels =
+          edges.isEmpty() ? null : RemoteClusterEdgeRecordReader.tunnelsOf(view, plan.self());
       if (tunnels != null) {
         tunnels.direct().stream()
             .flatMap(edge -> Stream.ofNullable(edges.get(edge)))
@@ -98,14 +102,14 @@ final class ReachableRemoteEndpoints {
   }
 
   /** Returns the route to an endpoint of a remote cluster. */
-  EndpointReachabilityView.Route route(String cluster, IpAddress address) {
-    return new EndpointReachabilityView.Route(
+  EndpointReachabilitySnapshot.Route route(String cluster, IpAddress address) {
+    return new EndpointReachabilitySnapshot.Route(
         isAllowed(cluster, address)
-            ? EndpointReachabilityView.Reachability.TUNNEL
-            : EndpointReachabilityView.Reachability.NONE,
+            ? EndpointReachabilitySnapshot.Reachability.TUNNEL
+            : EndpointReachabilitySnapshot.Reachability.NONE,
         address,
         address.isWithin(direct)
-            ? DampedPeerState.STABLE
+            ? FlapDampedLinkState.STABLE
             : imports.reaches(cluster) ? connectorLink : DOWN);
   }
 

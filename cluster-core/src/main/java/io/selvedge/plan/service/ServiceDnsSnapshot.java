@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.service;
 
-import io.selvedge.model.FabricDns;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.model.FabricDnsSettings;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServiceDnsSnapshot(
     TrustedServices services,
-    View view,
-    Plan plan,
-    Map<Subject, DampedPeerState> links,
-    TrustedExports exports) {
+    TrustedFabricView view,
+    NodeNetworkPlan plan,
+    Map<RecordSubjectId, FlapDampedLinkState> links,
+    TrustedServiceExports exports) {
   public ServiceDnsSnapshot {
     links = Map.copyOf(links);
   }
 
   /** Returns the fabric's DNS settings, or the defaults if the node has no settings record. */
-  public FabricDns fabricDns() {
+  public FabricDnsSettings fabricDns() {
     var settings = view.fabricSettings();
-    return settings == null ? FabricDns.DEFAULT : settings.dns();
+    return settings == null ? FabricDnsSettings.DEFAULT : settings.dns();
   }
 
   /**
@@ -37,7 +37,7 @@ public record ServiceDnsSnapshot(
    * grows with the size of the fabric.
    */
   public @Nullable ServiceFrontendPlanner frontendTable() {
-    var locality = EndpointReachabilityView.forDns(view, plan, links, null);
+    var locality = EndpointReachabilitySnapshot.forDns(view, plan, links, null);
     return locality == null
         ? null
         : new ServiceFrontendPlanner(services, locality.withExports(exports));

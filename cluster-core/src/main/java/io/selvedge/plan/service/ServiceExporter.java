@@ -5,12 +5,12 @@ package io.selvedge.plan.service;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.service.ExportLimitCheck;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.service.ServiceExportLimitCheck;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.ArrayList;
@@ -47,9 +47,9 @@ public final class ServiceExporter {
   /** The reason why other clusters cannot use each of the affected Services. */
   private final NavigableMap<String, String> rejected = new TreeMap<>();
 
-  private final Set<Subject> answered = new HashSet<>();
+  private final Set<RecordSubjectId> answered = new HashSet<>();
   private TrustedServices parts = TrustedServices.NONE;
-  private Set<Subject> unconfirmed = Set.of();
+  private Set<RecordSubjectId> unconfirmed = Set.of();
   private @Nullable ServiceFrontendPlanner planner;
   private @Nullable TrustedMemberCluster cluster;
 
@@ -76,7 +76,7 @@ public final class ServiceExporter {
                     first.getValue(),
                     others.isEmpty()
                         ? ""
-                        : " (nor do %s)".formatted(Texts.abbreviate(others.keySet(), 3))),
+                        : " (nor do %s)".formatted(TextFormatting.abbreviate(others.keySet(), 3))),
             "correct this, or remove its ServiceExport and the label fabedge.io/global-service")
         .withDetails(
             others.entrySet().stream()
@@ -90,7 +90,9 @@ public final class ServiceExporter {
    * connector of an admitted cluster exports nothing.
    */
   public @Nullable TrustedServices next(
-      ServiceDnsSnapshot inputs, Map<Subject, PeerHealthFlapDamper.ProbeResult> probes, long now) {
+      ServiceDnsSnapshot inputs,
+      Map<RecordSubjectId, PeerHealthFlapDamper.ProbeResult> probes,
+      long now) {
     var own = inputs.view().clusterSet().own();
     var grant = inputs.view().nodeGrant(inputs.plan().self());
     if (own == null || own.profile() == null || grant == null || !grant.isConnector()) {
@@ -100,7 +102,7 @@ public final class ServiceExporter {
     var links = new HashMap<>(inputs.links());
     links.keySet().removeAll(waiting);
     var locality =
-        EndpointReachabilityView.forDns(
+        EndpointReachabilitySnapshot.forDns(
             inputs.view(), inputs.plan(), links, planner == null ? null : planner.locality());
     if (locality == null) {
       return stop();
@@ -146,8 +148,10 @@ public final class ServiceExporter {
     return hadExports ? parts : null;
   }
 
-  private Set<Subject> unconfirmedPeers(
-      Plan plan, Map<Subject, PeerHealthFlapDamper.ProbeResult> probes, long now) {
+  private Set<RecordSubjectId> unconfirmedPeers(
+      NodeNetworkPlan plan,
+      Map<RecordSubjectId, PeerHealthFlapDamper.ProbeResult> probes,
+      long now) {
     if (now >= graceEnd) {
       answered.clear();
       return Set.of();
@@ -172,7 +176,7 @@ public final class ServiceExporter {
     }
     var spec = trusted.spec();
     var export = ExportedService.of(spec, endpoints(spec, from, own, previous.get(id)));
-    var violation = ExportLimitCheck.violation(export.spec(), own.admission());
+    var violation = ServiceExportLimitCheck.violation(export.spec(), own.admission());
     if (violation != null) {
       rejected.put(id, violation);
       return null;
@@ -184,13 +188,13 @@ public final class ServiceExporter {
 
   /** An endpoint at the address that other clusters use, with the state of the link to it. */
   private record ExportableEndpoint(
-      ServiceSpec.Pod pod, IpAddress address, boolean lastResort, DampedPeerState.State link) {
+      ServiceSpec.Pod pod, IpAddress address, boolean lastResort, FlapDampedLinkState.State link) {
     /** Returns the endpoint's rank; lower ranks are preferred. */
     int rank() {
-      return (link == DampedPeerState.State.INTERRUPTED ? 8 : 0)
+      return (link == FlapDampedLinkState.State.INTERRUPTED ? 8 : 0)
           + (pod.attributes().condition() == ServiceSpec.EndpointCondition.READY ? 0 : 4)
           + (lastResort ? 2 : 0)
-          + (link == DampedPeerState.State.FLAPPING ? 1 : 0);
+          + (link == FlapDampedLinkState.State.FLAPPING ? 1 : 0);
     }
   }
 
@@ -210,7 +214,7 @@ public final class ServiceExporter {
     var usable = new ArrayList<ExportableEndpoint>();
     var obstacle = "it has no ready endpoint";
     boolean mayBeOffline = false;
-    for (var each : EndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
+    for (var each : ServiceEndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
       var address = locality.addressForOtherClusters(each);
       var node =
           each.pod().node() != null
@@ -230,7 +234,7 @@ public final class ServiceExporter {
       } else if (!address.isWithin(shared)) {
         obstacle =
             "the node of its endpoint %s is in no shared Community".formatted(each.address());
-      } else if (link == DampedPeerState.State.DOWN || awaitsNode) {
+      } else if (link == FlapDampedLinkState.State.DOWN || awaitsNode) {
         mayBeOffline = true; // The outage is a problem of its own.
       } else if (serves && !each.isGone()) {
         usable.add(
@@ -252,9 +256,9 @@ public final class ServiceExporter {
   }
 
   /**
-   * Applies the preferences of {@link EndpointSelector} that importers cannot evaluate, among the
-   * endpoints with the same IP family and ports. A working endpoint that is not preferred is
-   * exported as draining, so that existing UDP flows to it may continue.
+   * Applies the preferences of {@link ServiceEndpointSelector} that importers cannot evaluate,
+   * among the endpoints with the same IP family and ports. A working endpoint that is not preferred
+   * is exported as draining, so that existing UDP flows to it may continue.
    */
   private static List<ExportableEndpoint> preferred(List<ExportableEndpoint> usable) {
     var kept = new ArrayList<ExportableEndpoint>();
@@ -269,7 +273,7 @@ public final class ServiceExporter {
         var attributes = each.pod().attributes();
         if (each.rank() == best || attributes.condition() != ServiceSpec.EndpointCondition.READY) {
           kept.add(each);
-        } else if (each.link() != DampedPeerState.State.INTERRUPTED) {
+        } else if (each.link() != FlapDampedLinkState.State.INTERRUPTED) {
           kept.add(
               new ExportableEndpoint(
                   each.pod()

@@ -4,12 +4,12 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ServiceFrontend.Backend;
 import io.selvedge.plan.service.ServiceFrontend.MatchKey;
 import io.selvedge.replication.service.TrustedServices;
@@ -45,7 +45,7 @@ public final class ServiceFrontendPlanner {
   private static final String HOST_NETWORK = "the host's network";
 
   /** The pod reports published by nodes, by Service and then by node. */
-  private final Map<String, SortedMap<Subject, List<LocalServicePods.Entry>>> claims =
+  private final Map<String, SortedMap<RecordSubjectId, List<LocalServicePods.Entry>>> claims =
       new HashMap<>();
 
   /**
@@ -53,14 +53,14 @@ public final class ServiceFrontendPlanner {
    */
   private final SortedMap<String, Map<MatchKey, Backend>> hostPorts = new TreeMap<>();
 
-  private final SortedMap<String, ServicePlanner.HealthCheckResponse> healthChecks =
+  private final SortedMap<String, ServiceLoadBalancingPlanner.HealthCheckResponse> healthChecks =
       new TreeMap<>();
 
   /** The first warning of each Service that has any. */
   private final SortedMap<String, Problem> warnings = new TreeMap<>();
 
   private TrustedServices services;
-  private EndpointReachabilityView locality;
+  private EndpointReachabilitySnapshot locality;
 
   /** The old and new frontends of every Service in which at least one frontend changed. */
   public record Change(List<ServiceFrontend> before, List<ServiceFrontend> after) {
@@ -69,7 +69,7 @@ public final class ServiceFrontendPlanner {
     }
   }
 
-  public ServiceFrontendPlanner(TrustedServices services, EndpointReachabilityView locality) {
+  public ServiceFrontendPlanner(TrustedServices services, EndpointReachabilitySnapshot locality) {
     this.services = services;
     this.locality = locality;
     locality
@@ -82,7 +82,7 @@ public final class ServiceFrontendPlanner {
   /**
    * Returns a planner for the Service {@code namespace/name}, or null if there is no such Service.
    */
-  public @Nullable ServicePlanner planner(String service) {
+  public @Nullable ServiceLoadBalancingPlanner planner(String service) {
     var trusted = services.get(service);
     if (trusted == null) {
       return null;
@@ -90,7 +90,7 @@ public final class ServiceFrontendPlanner {
     var spec = trusted.spec();
     var global = DerivedServiceNames.isDerived(spec.name()) ? globalNameOf(spec) : null;
     if (global == null) {
-      return new ServicePlanner(spec, claimsOf(service), locality);
+      return new ServiceLoadBalancingPlanner(spec, claimsOf(service), locality);
     }
     var imported =
         spec.name().equals(DerivedServiceNames.clusterSet(global))
@@ -101,7 +101,7 @@ public final class ServiceFrontendPlanner {
     }
     var target = targetOf(spec, global);
     return target == null
-        ? new ServicePlanner(spec.withPods(List.of()), List.of(), locality)
+        ? new ServiceLoadBalancingPlanner(spec.withPods(List.of()), List.of(), locality)
         : target.derived(spec);
   }
 
@@ -173,7 +173,7 @@ public final class ServiceFrontendPlanner {
         service.substring(0, name) + DerivedServiceNames.nearest(service.substring(name)));
   }
 
-  Map<Subject, List<LocalServicePods.Entry>> claimsOf(String service) {
+  Map<RecordSubjectId, List<LocalServicePods.Entry>> claimsOf(String service) {
     return claims.getOrDefault(service, Collections.emptySortedMap());
   }
 
@@ -194,12 +194,12 @@ public final class ServiceFrontendPlanner {
     return names;
   }
 
-  public EndpointReachabilityView locality() {
+  public EndpointReachabilitySnapshot locality() {
     return locality;
   }
 
   /** Returns the health checks of the Services that were last planned. */
-  public List<ServicePlanner.HealthCheckResponse> healthChecks() {
+  public List<ServiceLoadBalancingPlanner.HealthCheckResponse> healthChecks() {
     return List.copyOf(healthChecks.values());
   }
 
@@ -234,7 +234,8 @@ public final class ServiceFrontendPlanner {
    * Switches to the new inputs and returns the changed frontends. Returns null if any frontend may
    * have changed; the caller must then read them all with {@link #forEach}.
    */
-  public @Nullable Change next(TrustedServices newServices, EndpointReachabilityView newLocality) {
+  public @Nullable Change next(
+      TrustedServices newServices, EndpointReachabilitySnapshot newLocality) {
     var rewritten = newLocality.view().rewrittenSince(locality.view());
     var touched = touched(newServices, newLocality, rewritten);
     var before = new HashMap<String, List<ServiceFrontend>>();
@@ -257,7 +258,8 @@ public final class ServiceFrontendPlanner {
    * Switches to the new inputs without planning any frontend. Returns the Services that may have
    * changed, or null if all may have.
    */
-  @Nullable Set<String> advance(TrustedServices newServices, EndpointReachabilityView newLocality) {
+  @Nullable Set<String> advance(
+      TrustedServices newServices, EndpointReachabilitySnapshot newLocality) {
     var rewritten = newLocality.view().rewrittenSince(locality.view());
     var touched = touched(newServices, newLocality, rewritten);
     switchTo(newServices, newLocality, rewritten);
@@ -269,12 +271,14 @@ public final class ServiceFrontendPlanner {
    * Returns the Services that may have changed, or null if the caller needs a new table.
    */
   public @Nullable Set<String> advance(ServiceDnsSnapshot to) {
-    var next = EndpointReachabilityView.forDns(to.view(), to.plan(), to.links(), locality);
+    var next = EndpointReachabilitySnapshot.forDns(to.view(), to.plan(), to.links(), locality);
     return next == null ? null : advance(to.services(), next.withExports(to.exports()));
   }
 
   private void switchTo(
-      TrustedServices newServices, EndpointReachabilityView newLocality, Set<Subject> rewritten) {
+      TrustedServices newServices,
+      EndpointReachabilitySnapshot newLocality,
+      Set<RecordSubjectId> rewritten) {
     rewritten.forEach(
         node -> updateClaims(node, locality.view().pods(node), newLocality.view().pods(node)));
     services = newServices;
@@ -290,14 +294,16 @@ public final class ServiceFrontendPlanner {
   }
 
   private @Nullable SortedSet<String> touched(
-      TrustedServices newServices, EndpointReachabilityView newLocality, Set<Subject> rewritten) {
+      TrustedServices newServices,
+      EndpointReachabilitySnapshot newLocality,
+      Set<RecordSubjectId> rewritten) {
     var moved = newLocality.changedNodesSince(locality, rewritten);
     if (moved == null) {
       return null;
     }
     var touched = new TreeSet<>(newServices.changedSince(services));
     touched.addAll(newServices.candidatesOn(moved));
-    for (var node : Immutable.concat(moved, rewritten)) {
+    for (var node : ImmutableCopies.concat(moved, rewritten)) {
       var before = locality.view().pods(node).entries();
       var after = newLocality.view().pods(node).entries();
       var same =
@@ -318,7 +324,7 @@ public final class ServiceFrontendPlanner {
     return touched.size() > TOUCHED_MAX ? null : touched;
   }
 
-  private void updateClaims(Subject node, LocalServicePods before, LocalServicePods after) {
+  private void updateClaims(RecordSubjectId node, LocalServicePods before, LocalServicePods after) {
     for (var entry : before.entries()) {
       claims.computeIfPresent(
           entry.service(),

@@ -3,13 +3,13 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
-import io.selvedge.replication.index.IndexEntry;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.index.RecordSlotEntries;
-import io.selvedge.replication.index.ScopeIndex;
+import io.selvedge.replication.index.PerScopeRecordIndex;
+import io.selvedge.replication.index.RecordIndexEntriesForKey;
+import io.selvedge.replication.index.RecordIndexEntry;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,19 +28,20 @@ final class EagerRecordPusher {
 
   private static final int MAX_RECENT = 16;
 
-  private record Revocation(Scope scope, RecordSlotEntries entry, Instant storedAt) {}
+  private record Revocation(
+      ReplicationScope scope, RecordIndexEntriesForKey entry, Instant storedAt) {}
 
   private final Deque<Revocation> recent = new ArrayDeque<>();
   private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
   private final TokenBucket policies = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
   private final IndexedRecordSet records;
-  private final ReplicatedScopes replicated;
+  private final ReplicationScopeTracker replicated;
   private final GossipNeighbours neighbourhood;
   private final GossipSettings settings;
 
   EagerRecordPusher(
       IndexedRecordSet records,
-      ReplicatedScopes replicated,
+      ReplicationScopeTracker replicated,
       GossipNeighbours neighbourhood,
       GossipSettings settings) {
     this.records = records;
@@ -64,7 +65,7 @@ final class EagerRecordPusher {
                 || isBulk(record, from, effects)))) {
       return;
     }
-    var entry = RecordSlotEntries.of(IndexEntry.of(record));
+    var entry = RecordIndexEntriesForKey.of(RecordIndexEntry.of(record));
     effects
         .targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
         .forEach(target -> neighbourhood.offer(target, index, entry));
@@ -88,7 +89,10 @@ final class EagerRecordPusher {
   }
 
   private Collection<GossipNeighbour> targets(
-      ScopeIndex index, boolean urgent, @Nullable GossipNeighbour from, GossipEffects effects) {
+      PerScopeRecordIndex index,
+      boolean urgent,
+      @Nullable GossipNeighbour from,
+      GossipEffects effects) {
     var subscribers =
         neighbourhood.all().stream()
             .filter(each ->

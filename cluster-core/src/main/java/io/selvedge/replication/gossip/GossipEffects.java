@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.Effect;
-import io.selvedge.replication.gossip.Gossip.InputRejected;
-import io.selvedge.replication.gossip.Gossip.RecordsStored;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.GossipStateMachine.Effect;
+import io.selvedge.replication.gossip.GossipStateMachine.InputRejected;
+import io.selvedge.replication.gossip.GossipStateMachine.RecordsStored;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,18 +39,18 @@ final class GossipEffects {
     this.random = random;
   }
 
-  private record RecipientKey(Scope scope, boolean urgent) {}
+  private record RecipientKey(ReplicationScope scope, boolean urgent) {}
 
   /**
    * Selects push targets once per scope and input, so that records of the same scope can share
    * datagrams.
    */
   Collection<GossipNeighbour> targets(
-      Scope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
+      ReplicationScope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
     return targets.computeIfAbsent(new RecipientKey(scope, urgent), _ -> choice.get());
   }
 
-  void reject(Subject from, RejectionReason reason, String detail) {
+  void reject(RecordSubjectId from, GossipRejectionReason reason, String detail) {
     others.add(new InputRejected(from, reason, detail));
   }
 
@@ -60,7 +60,7 @@ final class GossipEffects {
       ordered.add(new RecordsStored(List.copyOf(stored)));
     }
     if (!dropped.isEmpty()) {
-      ordered.add(new Gossip.RecordsDropped(List.copyOf(dropped)));
+      ordered.add(new GossipStateMachine.RecordsDropped(List.copyOf(dropped)));
     }
     ordered.addAll(others);
     ordered.addAll(sends);

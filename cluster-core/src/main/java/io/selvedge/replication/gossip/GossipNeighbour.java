@@ -4,12 +4,12 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.index.ScopeHashes;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.function.Supplier;
@@ -38,21 +38,21 @@ final class GossipNeighbour {
    */
   private static final int EDGE_COST_FACTOR = 5;
 
-  private final Subject id;
+  private final RecordSubjectId id;
   private final GossipSettings settings;
-  private final PushQueue pushQueue;
+  private final GossipPushQueue pushQueue;
   private final TokenBucket sendBudget;
   private final TokenBucket exportBytes;
   private final TokenBucket exportDatagrams;
   private final TokenBucket forgeries;
   private final TokenBucket garbage;
   private final TokenBucket workBudget;
-  private @Nullable Throttle cloudLimiter;
+  private @Nullable DualTokenBucketThrottle cloudLimiter;
 
   private NeighbourInfo info;
   private boolean hasAnnounced;
   private boolean all;
-  private ScopeHashes announced = ScopeHashes.NONE;
+  private ReplicationScopeHashSet announced = ReplicationScopeHashSet.NONE;
   private @Nullable Instant lastSeen;
   private int unanswered;
   private long nextPollTick;
@@ -62,7 +62,7 @@ final class GossipNeighbour {
   private long lastReplyTick = -1;
   private long lastAnnounceTick = -1;
   private long openSummaryTick = -1;
-  private @Nullable ResponseBudget responseBudget;
+  private @Nullable GossipResponseRateLimiter responseBudget;
   private long lastResizeTick = -1;
 
   /** A cached digest together with the inputs from which it was computed. */
@@ -82,15 +82,15 @@ final class GossipNeighbour {
    * @param cloudLimiter limits the datagrams sent to a cloud node; null for other neighbours
    */
   GossipNeighbour(
-      Subject id,
+      RecordSubjectId id,
       NeighbourInfo info,
       GossipSettings settings,
-      @Nullable Throttle cloudLimiter,
+      @Nullable DualTokenBucketThrottle cloudLimiter,
       Instant now) {
     this.id = id;
     this.info = info;
     this.settings = settings;
-    this.pushQueue = new PushQueue(settings.maxQueuedSlots());
+    this.pushQueue = new GossipPushQueue(settings.maxQueuedSlots());
     this.sendBudget = settings.bucketPerTick(settings.budgetBytes(), now);
     this.exportBytes = settings.exportShare(settings.budgetBytes(), now);
     this.exportDatagrams = new TokenBucket(FloodLimits.EXPORT_SEND, now);
@@ -100,7 +100,7 @@ final class GossipNeighbour {
     this.workBudget = new TokenBucket(FloodLimits.GOSSIP_EFFORT, now);
   }
 
-  Subject id() {
+  RecordSubjectId id() {
     return id;
   }
 
@@ -109,7 +109,7 @@ final class GossipNeighbour {
   }
 
   /** Updates the neighbour's site and rate class, and resets its polling backoff. */
-  void update(NeighbourInfo newInfo, @Nullable Throttle limiter) {
+  void update(NeighbourInfo newInfo, @Nullable DualTokenBucketThrottle limiter) {
     cloudLimiter = limiter;
     info = newInfo;
     resetBackoff();
@@ -128,7 +128,7 @@ final class GossipNeighbour {
    * Returns the hashes of the scopes that the neighbour replicates, unless it replicates all
    * scopes.
    */
-  ScopeHashes announced() {
+  ReplicationScopeHashSet announced() {
     return announced;
   }
 
@@ -144,7 +144,7 @@ final class GossipNeighbour {
     if (!hasAnnounced) {
       return Bytes.EMPTY;
     }
-    return all ? ReplicatedScopes.ALL : announced.digest();
+    return all ? ReplicationScopeTracker.ALL : announced.digest();
   }
 
   /**
@@ -160,19 +160,19 @@ final class GossipNeighbour {
 
   /** Applies the neighbour's announcement of its scopes. Returns false if there are too many. */
   boolean announce(GossipMessage.ReplicatedScopeList interests) {
-    var before = interests.all() || all ? ScopeHashes.NONE : announced;
+    var before = interests.all() || all ? ReplicationScopeHashSet.NONE : announced;
     var after =
         before.with(
             prefix(interests.after()),
             prefix(interests.upTo()),
-            ScopeHashes.read(interests.hashes()));
+            ReplicationScopeHashSet.read(interests.hashes()));
     if (!interests.all() && after.size() > settings.maxAnnouncedScopes()) {
       return false;
     }
     hasAnnounced = true;
     lastResizeTick = -1;
     all = interests.all();
-    announced = all ? ScopeHashes.NONE : after;
+    announced = all ? ReplicationScopeHashSet.NONE : after;
     return true;
   }
 
@@ -254,7 +254,7 @@ final class GossipNeighbour {
     return openSummaryTick == tick;
   }
 
-  PushQueue pushQueue() {
+  GossipPushQueue pushQueue() {
     return pushQueue;
   }
 
@@ -269,7 +269,7 @@ final class GossipNeighbour {
   }
 
   /** Sets the budget that responses to this neighbour are charged to; null for no limit. */
-  void setResponseBudget(@Nullable ResponseBudget budget) {
+  void setResponseBudget(@Nullable GossipResponseRateLimiter budget) {
     responseBudget = budget;
   }
 

@@ -3,19 +3,19 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.ratelimit.Throttle;
 import io.selvedge.ratelimit.TokenBucket;
-import io.selvedge.replication.gossip.Gossip.Send;
+import io.selvedge.replication.gossip.GossipStateMachine.Send;
 import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.index.RecordSlotEntries;
-import io.selvedge.replication.index.ScopeIndex;
+import io.selvedge.replication.index.PerScopeRecordIndex;
+import io.selvedge.replication.index.RecordIndexEntriesForKey;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ReadableScopes;
+import io.selvedge.replication.trust.RecordReadPermissions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
@@ -75,24 +75,24 @@ final class GossipNeighbours {
 
   private final GossipSettings settings;
   private final IndexedRecordSet records;
-  private final ReplicatedScopes replicated;
-  private final TreeMap<Subject, GossipNeighbour> byId = new TreeMap<>();
+  private final ReplicationScopeTracker replicated;
+  private final TreeMap<RecordSubjectId, GossipNeighbour> byId = new TreeMap<>();
   private final List<GossipNeighbour> all = new ArrayList<>();
   private final LinkedHashSet<GossipNeighbour> waiting = new LinkedHashSet<>();
   private final LinkedHashSet<GossipNeighbour> stalled = new LinkedHashSet<>();
   private final LinkedHashSet<GossipNeighbour> differing = new LinkedHashSet<>();
   private final LinkedHashSet<GossipNeighbour> unconfirmed = new LinkedHashSet<>();
-  private final Map<Subject, Throttle> cloudLimiters = new HashMap<>();
+  private final Map<RecordSubjectId, DualTokenBucketThrottle> cloudLimiters = new HashMap<>();
 
   /**
    * The response budgets. They outlive disconnections, so that a neighbour cannot reset its budget
    * by reconnecting.
    */
-  private final Map<Subject, ResponseBudget> responseBudgets = new HashMap<>();
+  private final Map<RecordSubjectId, GossipResponseRateLimiter> responseBudgets = new HashMap<>();
 
   private final TokenBucket total;
   private final TokenBucket totalExports;
-  private Function<Subject, ReadableScopes> acls = _ -> ReadableScopes.ALL;
+  private Function<RecordSubjectId, RecordReadPermissions> acls = _ -> RecordReadPermissions.ALL;
   private long aclRevision;
   private String site = "";
   private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
@@ -103,7 +103,8 @@ final class GossipNeighbours {
 
   private long lastRevision = -1;
 
-  GossipNeighbours(IndexedRecordSet records, ReplicatedScopes replicated, GossipSettings settings) {
+  GossipNeighbours(
+      IndexedRecordSet records, ReplicationScopeTracker replicated, GossipSettings settings) {
     this.replicated = replicated;
     this.records = records;
     this.settings = settings;
@@ -111,7 +112,7 @@ final class GossipNeighbours {
     this.totalExports = settings.exportShare(settings.totalBytes(), Instant.EPOCH);
   }
 
-  @Nullable GossipNeighbour get(@Nullable Subject id) {
+  @Nullable GossipNeighbour get(@Nullable RecordSubjectId id) {
     return id == null ? null : byId.get(id);
   }
 
@@ -140,7 +141,8 @@ final class GossipNeighbours {
   }
 
   /** Updates the set of reachable neighbours and returns those that are new. */
-  List<GossipNeighbour> update(Gossip.NeighboursChanged changed, GossipEffects effects) {
+  List<GossipNeighbour> update(
+      GossipStateMachine.NeighboursChanged changed, GossipEffects effects) {
     var live = changed.live();
     site = changed.site();
     rateClass = changed.rateClass();
@@ -172,12 +174,13 @@ final class GossipNeighbours {
    * Returns the send limiter for a cloud node, or null for other nodes. The limiter is reused after
    * a reconnection, because the receiver's limit is not reset either.
    */
-  private @Nullable Throttle cloudLimiter(Subject node, Gossip.NeighbourInfo info) {
+  private @Nullable DualTokenBucketThrottle cloudLimiter(
+      RecordSubjectId node, GossipStateMachine.NeighbourInfo info) {
     if (!info.isConnectorOrAuthority()) {
       return null;
     }
     return cloudLimiters.computeIfAbsent(
-        node, _ -> new Throttle(FloodLimits.GOSSIP_SEND, FloodLimits.PEAK_SEND));
+        node, _ -> new DualTokenBucketThrottle(FloodLimits.GOSSIP_SEND, FloodLimits.PEAK_SEND));
   }
 
   /**
@@ -281,12 +284,12 @@ final class GossipNeighbours {
   }
 
   /** Sets the function that returns the scopes that each node is authorized to read. */
-  void setAcls(Function<Subject, ReadableScopes> granted) {
+  void setAcls(Function<RecordSubjectId, RecordReadPermissions> granted) {
     acls = granted;
     aclRevision++;
   }
 
-  ReadableScopes acl(GossipNeighbour of) {
+  RecordReadPermissions acl(GossipNeighbour of) {
     return acls.apply(of.id());
   }
 
@@ -296,7 +299,7 @@ final class GossipNeighbours {
   }
 
   /** Returns whether the neighbour replicates the scope and its grant authorizes it to do so. */
-  boolean mayReceive(GossipNeighbour neighbour, ScopeIndex index) {
+  boolean mayReceive(GossipNeighbour neighbour, PerScopeRecordIndex index) {
     return neighbour.covers(index.hash()) && acl(neighbour).covers(index.scope());
   }
 
@@ -305,8 +308,9 @@ final class GossipNeighbours {
    * fabric's scope, so revocations need not wait until a busy connector has processed the
    * neighbour's announcement.
    */
-  boolean mayPush(GossipNeighbour neighbour, ScopeIndex index) {
-    return (index.scope() instanceof Scope.Fabric && acl(neighbour).covers(index.scope()))
+  boolean mayPush(GossipNeighbour neighbour, PerScopeRecordIndex index) {
+    return (index.scope() instanceof ReplicationScope.Fabric
+            && acl(neighbour).covers(index.scope()))
         || mayReceive(neighbour, index);
   }
 
@@ -365,8 +369,8 @@ final class GossipNeighbours {
    * Queues a record for a neighbour that is authorized to receive the record's scope. Returns false
    * if the queue is full.
    */
-  boolean offer(GossipNeighbour to, ScopeIndex index, RecordSlotEntries entry) {
-    var urgency = PushQueue.urgency(index.scope(), new RecordType(entry.highest().type()));
+  boolean offer(GossipNeighbour to, PerScopeRecordIndex index, RecordIndexEntriesForKey entry) {
+    var urgency = GossipPushQueue.urgency(index.scope(), new RecordType(entry.highest().type()));
     boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
     if (!room) {
       differing.add(to);
@@ -382,7 +386,10 @@ final class GossipNeighbours {
    * to that neighbour. Returns false if the queue is full or the budget is exhausted.
    */
   boolean offerRequested(
-      GossipNeighbour to, ScopeIndex index, RecordSlotEntries entry, GossipEffects effects) {
+      GossipNeighbour to,
+      PerScopeRecordIndex index,
+      RecordIndexEntriesForKey entry,
+      GossipEffects effects) {
     if (!to.hasResponseBudget(effects.now)) {
       return false;
     }
@@ -409,9 +416,10 @@ final class GossipNeighbours {
               : Arrays.stream(neighbour.announced().range(HashBuckets.Range.ALL))
                   .mapToObj(records::index)
                   .filter(index -> index != null && mayReceive(neighbour, index))
-                  .mapToLong(ScopeIndex::size)
+                  .mapToLong(PerScopeRecordIndex::size)
                   .sum();
-      var budget = responseBudgets.computeIfAbsent(neighbour.id(), _ -> new ResponseBudget());
+      var budget =
+          responseBudgets.computeIfAbsent(neighbour.id(), _ -> new GossipResponseRateLimiter());
       budget.share(
           visibleRecords, visibleRecords * (records.bytes() / Math.max(1, records.size())));
       neighbour.setResponseBudget(budget);
@@ -445,8 +453,8 @@ final class GossipNeighbours {
     if (waiting.isEmpty()) {
       return;
     }
-    push(PushQueue.MOST_URGENT, effects);
-    push(PushQueue.LEAST_URGENT, effects);
+    push(GossipPushQueue.MOST_URGENT, effects);
+    push(GossipPushQueue.LEAST_URGENT, effects);
     waiting.removeIf(neighbour -> neighbour.pushQueue().isEmpty());
     pushExports(effects);
     backlogged = total.isEmpty(effects.now) || (backlogged && !stalled.isEmpty());
@@ -461,7 +469,7 @@ final class GossipNeighbours {
   private void pushExports(GossipEffects effects) {
     for (var neighbour : List.copyOf(waiting)) {
       int queued = neighbour.pushQueue().size();
-      push(neighbour, PushQueue.EXPORTS, effects);
+      push(neighbour, GossipPushQueue.EXPORTS, effects);
       if (neighbour.pushQueue().isEmpty()) {
         waiting.remove(neighbour);
       } else if (neighbour.pushQueue().size() < queued) {
@@ -476,21 +484,21 @@ final class GossipNeighbours {
 
   private void push(GossipNeighbour to, int leastUrgent, GossipEffects effects) {
     var batch = new ArrayList<Bytes>();
-    int room = MessageSplitter.pushCapacity();
-    boolean exports = leastUrgent == PushQueue.EXPORTS;
+    int room = GossipMessageSplitter.pushCapacity();
+    boolean exports = leastUrgent == GossipPushQueue.EXPORTS;
     while (maySend(to, effects) && (!exports || maySendExports(to, effects))) {
       var next = to.pushQueue().poll(leastUrgent);
       if (next == null) {
         break;
       }
       for (var record : recordsToPush(to, next)) {
-        if (!batch.isEmpty() && MessageSplitter.space(record) > room) {
+        if (!batch.isEmpty() && GossipMessageSplitter.space(record) > room) {
           emitPush(to, batch, exports, effects);
           batch.clear();
-          room = MessageSplitter.pushCapacity();
+          room = GossipMessageSplitter.pushCapacity();
         }
         batch.add(record.bytes());
-        room -= MessageSplitter.space(record);
+        room -= GossipMessageSplitter.space(record);
       }
     }
     if (!batch.isEmpty()) {
@@ -498,7 +506,7 @@ final class GossipNeighbours {
     }
   }
 
-  private List<SignedRecord> recordsToPush(GossipNeighbour to, PushQueue.QueuedRecord slot) {
+  private List<SignedRecord> recordsToPush(GossipNeighbour to, GossipPushQueue.QueuedRecord slot) {
     var index = records.index(slot.scope());
     return index == null || !mayPush(to, index)
         ? List.of()

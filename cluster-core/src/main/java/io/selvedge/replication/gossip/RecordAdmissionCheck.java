@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 final class RecordAdmissionCheck {
   private final IndexedRecordSet records;
   private final Predicate<SignedRecord> verifier;
-  private final WriterQuotas quotas;
+  private final RecordWriterQuotaEnforcer quotas;
   private final long maxStoredBytes;
 
   RecordAdmissionCheck(
       IndexedRecordSet records,
       Predicate<SignedRecord> verifier,
-      WriterQuotas quotas,
+      RecordWriterQuotaEnforcer quotas,
       long maxStoredBytes) {
     this.records = records;
     this.verifier = verifier;
@@ -38,7 +38,7 @@ final class RecordAdmissionCheck {
    * @param from the sender; null if the sender is not authenticated and so cannot be penalized
    * @param isGarbage called only after the signature is verified, because it may decode the payload
    */
-  @Nullable RejectionReason check(
+  @Nullable GossipRejectionReason check(
       SignedRecord record,
       boolean own,
       @Nullable GossipNeighbour from,
@@ -48,26 +48,26 @@ final class RecordAdmissionCheck {
     if (stored == null
         && !quotas.isAuthority(record.writer())
         && records.bytes() + record.size() > maxStoredBytes) {
-      return RejectionReason.FULL;
+      return GossipRejectionReason.FULL;
     }
     var reason = own ? null : quotas.check(record, stored, now);
     if (reason != null) {
       return reason;
     }
     if (from != null && from.wastesSignatures(now)) {
-      return RejectionReason.RATE;
+      return GossipRejectionReason.RATE;
     }
     if (!verifier.test(record)) {
       if (from != null) {
         from.chargeForgery();
       }
-      return RejectionReason.BAD_SIGNATURE;
+      return GossipRejectionReason.BAD_SIGNATURE;
     }
     if (isGarbage.test(record)) {
       if (from != null) {
         from.chargeGarbage();
       }
-      return RejectionReason.DELETED;
+      return GossipRejectionReason.DELETED;
     }
     quotas.charge(record, stored != null, now);
     return null;

@@ -3,7 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.RecordVersion;
-import io.selvedge.replication.index.RecordSlotEntries;
+import io.selvedge.replication.index.RecordIndexEntriesForKey;
 import io.selvedge.wire.GossipMessage.ListedRecord;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * whether the neighbour needs this node's copy, and whether this node needs the neighbour's copy.
  */
 record RecordSyncDecision(boolean missingRemotely, boolean missingLocally) {
-  static RecordSyncDecision between(RecordSlotEntries local, @Nullable List<ListedRecord> remote) {
+  static RecordSyncDecision between(
+      RecordIndexEntriesForKey local, @Nullable List<ListedRecord> remote) {
     if (remote == null) {
       return new RecordSyncDecision(true, false);
     }
@@ -25,7 +26,7 @@ record RecordSyncDecision(boolean missingRemotely, boolean missingLocally) {
       return new RecordSyncDecision(ahead > 0, ahead < 0);
     }
     var localHashes =
-        local.entries().stream().map(MessageSplitter::shortHash).collect(Collectors.toSet());
+        local.entries().stream().map(GossipMessageSplitter::shortHash).collect(Collectors.toSet());
     var remoteHashes =
         remote.stream()
             .filter(listed -> listed.version().equals(highest))

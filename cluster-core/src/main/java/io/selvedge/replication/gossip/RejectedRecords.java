@@ -3,8 +3,8 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -30,11 +30,11 @@ final class RejectedRecords {
     this.max = max;
   }
 
-  private record Key(Subject from, Bytes slotHash) {}
+  private record Key(RecordSubjectId from, Bytes slotHash) {}
 
-  private record Rejection(RecordVersion version, RejectionReason reason) {}
+  private record Rejection(RecordVersion version, GossipRejectionReason reason) {}
 
-  void add(Subject from, SignedRecord record, RejectionReason reason) {
+  void add(RecordSubjectId from, SignedRecord record, GossipRejectionReason reason) {
     rejected.put(new Key(from, record.slotHash()), new Rejection(record.version(), reason));
   }
 
@@ -42,7 +42,7 @@ final class RejectedRecords {
    * Returns whether this version of the record, or a higher version, was already received from the
    * given neighbour and rejected.
    */
-  boolean contains(Subject from, Bytes slotHash, RecordVersion version) {
+  boolean contains(RecordSubjectId from, Bytes slotHash, RecordVersion version) {
     var known = rejected.get(new Key(from, slotHash));
     return known != null && version.compareTo(known.version()) <= 0;
   }
@@ -55,6 +55,7 @@ final class RejectedRecords {
     rejected
         .values()
         .removeIf(each ->
-            each.reason() == RejectionReason.FULL || each.reason() == RejectionReason.DELETED);
+            each.reason() == GossipRejectionReason.FULL
+                || each.reason() == GossipRejectionReason.DELETED);
   }
 }

@@ -4,7 +4,7 @@ package io.selvedge.replication.index;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
 import java.util.HashMap;
@@ -18,9 +18,9 @@ import java.util.function.Predicate;
  * record back.
  */
 final class CorruptRecords {
-  private final Map<Scope, TreeMap<Bytes, RecordVersion>> versions = new HashMap<>();
+  private final Map<ReplicationScope, TreeMap<Bytes, RecordVersion>> versions = new HashMap<>();
 
-  void add(Scope scope, IndexEntry lost) {
+  void add(ReplicationScope scope, RecordIndexEntry lost) {
     versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
   }
 
@@ -28,7 +28,7 @@ final class CorruptRecords {
    * Returns a read-only view of the last known versions of a scope's corrupt records, by record
    * identifier (slot hash).
    */
-  Map<Bytes, RecordVersion> of(Scope scope) {
+  Map<Bytes, RecordVersion> of(ReplicationScope scope) {
     return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
   }
 
@@ -40,14 +40,14 @@ final class CorruptRecords {
     return lost != null && record.version().compareTo(lost) < 0;
   }
 
-  void markRepaired(Scope scope, Bytes slotHash) {
+  void markRepaired(ReplicationScope scope, Bytes slotHash) {
     var lost = versions.get(scope);
     if (lost != null && lost.remove(slotHash) != null && lost.isEmpty()) {
       versions.remove(scope);
     }
   }
 
-  void forget(Predicate<Scope> scopes) {
+  void forget(Predicate<ReplicationScope> scopes) {
     versions.keySet().removeIf(scopes);
   }
 }

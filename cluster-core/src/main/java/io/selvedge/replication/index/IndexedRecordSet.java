@@ -6,10 +6,10 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative
  * and idempotent, so the same records always produce the same set.
  *
- * <p>All versions of a record share one {@link RecordSlot}, in which only the highest version is
+ * <p>All versions of a record share one {@link RecordSlotKey}, in which only the highest version is
  * stored. If a writer signs different records with the same version (<em>equivocation</em>), the
  * two with the highest hashes are stored and replicated as evidence. Neither is trusted, and the
  * next higher version replaces both.
@@ -52,16 +52,16 @@ public final class IndexedRecordSet {
           .thenComparing(SignedRecord::hash);
 
   private final @Nullable RecordBodyReader bodies;
-  private final ScopeIndexes indexes = new ScopeIndexes();
-  private final WriterStorageUsage writers = new WriterStorageUsage();
+  private final RecordIndexesByScope indexes = new RecordIndexesByScope();
+  private final RecordStorageUsageByWriter writers = new RecordStorageUsageByWriter();
   private Map<Bytes, SignedRecord> bodiesOnHeap = new HashMap<>();
   private final CorruptRecords losses = new CorruptRecords();
-  private final Map<Bytes, Scope> unreadable = new HashMap<>();
+  private final Map<Bytes, ReplicationScope> unreadable = new HashMap<>();
 
   /** The last result of {@link #digests}; null until that method is first called. */
-  private @Nullable PersistentSortedMap<Scope, Bytes> digests;
+  private @Nullable PersistentSortedMap<ReplicationScope, Bytes> digests;
 
-  private final Set<Scope> staleDigests = new TreeSet<>();
+  private final Set<ReplicationScope> staleDigests = new TreeSet<>();
   private long revision;
   private int size;
   private long bytes;
@@ -105,19 +105,19 @@ public final class IndexedRecordSet {
     return previewMerge(entry(record.scope(), record.slotHash()), record);
   }
 
-  private MergeResult previewMerge(@Nullable RecordSlotEntries entry, SignedRecord record) {
+  private MergeResult previewMerge(@Nullable RecordIndexEntriesForKey entry, SignedRecord record) {
     if (losses.supersedes(record)) {
       return MergeResult.SUPERSEDED;
     }
-    return entry == null ? MergeResult.ACCEPTED : entry.previewMerge(IndexEntry.of(record));
+    return entry == null ? MergeResult.ACCEPTED : entry.previewMerge(RecordIndexEntry.of(record));
   }
 
   public MergeResult merge(SignedRecord record) {
-    var indexed = IndexEntry.of(record);
+    var indexed = RecordIndexEntry.of(record);
     var entry = entry(record.scope(), record.slotHash());
     var merged = previewMerge(entry, record);
     switch (merged) {
-      case ACCEPTED -> replace(entry, RecordSlotEntries.of(indexed), record);
+      case ACCEPTED -> replace(entry, RecordIndexEntriesForKey.of(indexed), record);
       case EQUIVOCATION -> {
         var stored = Objects.requireNonNull(entry);
         replace(stored, stored.with(indexed), record);
@@ -159,7 +159,7 @@ public final class IndexedRecordSet {
   }
 
   /** Returns the records of one scope, sorted by type, subject and writer. */
-  public List<SignedRecord> records(Scope scope) {
+  public List<SignedRecord> records(ReplicationScope scope) {
     return read(scope, _ -> true).toList();
   }
 
@@ -167,7 +167,7 @@ public final class IndexedRecordSet {
    * Returns the records of a scope whose types are subject to garbage collection. Does not read the
    * bodies of other records.
    */
-  public Stream<SignedRecord> gcCandidates(Scope scope) {
+  public Stream<SignedRecord> gcCandidates(ReplicationScope scope) {
     return read(scope, indexed -> !RecordGcRules.isPermanent(new RecordType(indexed.type())));
   }
 
@@ -175,12 +175,12 @@ public final class IndexedRecordSet {
    * Returns the stored records with the given scope, type, subject and writer: none, one, or two if
    * the writer signed conflicting records with the same version.
    */
-  public List<SignedRecord> records(RecordSlot slot) {
+  public List<SignedRecord> records(RecordSlotKey slot) {
     return records(slot.scope(), Sha256.of(slot));
   }
 
   /** Returns the records of a scope whose index entries match, without reading other bodies. */
-  public List<SignedRecord> matching(Scope scope, Predicate<IndexEntry> filter) {
+  public List<SignedRecord> matching(ReplicationScope scope, Predicate<RecordIndexEntry> filter) {
     return read(scope, filter).toList();
   }
 
@@ -195,7 +195,7 @@ public final class IndexedRecordSet {
   }
 
   /** Like {@link #recordsOf(RecordPublicKey)}, but faster if one scope has all records. */
-  public List<SignedRecord> recordsOf(RecordPublicKey writer, Scope likely) {
+  public List<SignedRecord> recordsOf(RecordPublicKey writer, ReplicationScope likely) {
     var found = matching(likely, indexed -> indexed.writer().equals(writer));
     return found.size() == writers.of(writer).records() ? found : recordsOf(writer);
   }
@@ -211,17 +211,17 @@ public final class IndexedRecordSet {
     return indexes.all().stream()
         .flatMap(index -> index.indexEntries().stream())
         .filter(indexed -> indexed.writer().equals(writer))
-        .map(IndexEntry::version)
+        .map(RecordIndexEntry::version)
         .max(Comparator.naturalOrder())
         .orElse(null);
   }
 
   /** Returns a live view of the storage usage of each writer that has records. */
-  public Collection<WriterStorageUsage.Usage> usages() {
+  public Collection<RecordStorageUsageByWriter.Usage> usages() {
     return writers.all();
   }
 
-  public WriterStorageUsage.Usage usage(RecordPublicKey writer) {
+  public RecordStorageUsageByWriter.Usage usage(RecordPublicKey writer) {
     return writers.of(writer);
   }
 
@@ -235,16 +235,16 @@ public final class IndexedRecordSet {
   }
 
   /** Returns the decoded records of one scope, filtered as in {@link #decoded()}. */
-  public List<DecodedRecord> decoded(Scope scope) {
+  public List<DecodedRecord> decoded(ReplicationScope scope) {
     return decoded(scope, _ -> true);
   }
 
   /** Returns the decoded records of one scope, without those for network policies. */
-  public List<DecodedRecord> decodedForView(Scope scope) {
+  public List<DecodedRecord> decodedForView(ReplicationScope scope) {
     return decoded(scope, type -> !type.isPolicy());
   }
 
-  private List<DecodedRecord> decoded(Scope scope, Predicate<RecordType> types) {
+  private List<DecodedRecord> decoded(ReplicationScope scope, Predicate<RecordType> types) {
     return entries(scope, null, null).stream()
         .filter(entry -> types.test(new RecordType(entry.highest().type())))
         .filter(entry -> !entry.isEquivocation() || isRevocation(entry))
@@ -259,7 +259,7 @@ public final class IndexedRecordSet {
    * Returns whether the index entry describes a revocation. Unlike other records, two conflicting
    * revocations with the same version both take effect.
    */
-  private static boolean isRevocation(RecordSlotEntries entry) {
+  private static boolean isRevocation(RecordIndexEntriesForKey entry) {
     return entry.highest().type() == RecordType.REVOCATION.number();
   }
 
@@ -267,11 +267,11 @@ public final class IndexedRecordSet {
    * Returns the keys of the records for which a writer signed two different contents with the same
    * version.
    */
-  public SortedSet<RecordSlot> equivocations() {
-    var slots = new TreeSet<RecordSlot>();
+  public SortedSet<RecordSlotKey> equivocations() {
+    var slots = new TreeSet<RecordSlotKey>();
     for (var index : indexes.all()) {
       index.entries(null, null).stream()
-          .filter(RecordSlotEntries::isEquivocation)
+          .filter(RecordIndexEntriesForKey::isEquivocation)
           .flatMap(entry -> body(index.scope(), entry.highest()).stream())
           .forEach(record -> slots.add(record.slot()));
     }
@@ -279,12 +279,12 @@ public final class IndexedRecordSet {
   }
 
   /** Returns the scopes that contain at least one record. */
-  public SortedSet<Scope> scopes() {
+  public SortedSet<ReplicationScope> scopes() {
     return indexes.scopes();
   }
 
   /** Returns the digest of all records in a scope. Equal digests imply equal records. */
-  public Bytes digest(Scope scope) {
+  public Bytes digest(ReplicationScope scope) {
     var index = indexes.get(scope);
     return index == null ? EMPTY_DIGEST : index.digest();
   }
@@ -293,13 +293,13 @@ public final class IndexedRecordSet {
    * Returns the digest of every scope that has records. The cost depends on the number of scopes
    * that changed since the previous call.
    */
-  public PersistentSortedMap<Scope, Bytes> digests() {
-    var changes = new HashMap<Scope, @Nullable Bytes>();
+  public PersistentSortedMap<ReplicationScope, Bytes> digests() {
+    var changes = new HashMap<ReplicationScope, @Nullable Bytes>();
     for (var scope : digests == null ? scopes() : staleDigests) {
       changes.put(scope, indexes.get(scope) == null ? null : digest(scope));
     }
     staleDigests.clear();
-    var known = digests == null ? PersistentSortedMap.<Scope, Bytes>empty() : digests;
+    var known = digests == null ? PersistentSortedMap.<ReplicationScope, Bytes>empty() : digests;
     digests = known.withAll(changes);
     return digests;
   }
@@ -328,7 +328,7 @@ public final class IndexedRecordSet {
     if (entry == null || entry.entries().stream().noneMatch(indexed -> indexed.matches(record))) {
       return false;
     }
-    replace(entry, entry.without(IndexEntry.of(record)), record);
+    replace(entry, entry.without(RecordIndexEntry.of(record)), record);
     return true;
   }
 
@@ -338,13 +338,13 @@ public final class IndexedRecordSet {
    *
    * @return the scopes of the removed records
    */
-  public Set<Scope> dropUnreadable() {
+  public Set<ReplicationScope> dropUnreadable() {
     if (unreadable.isEmpty()) {
       return Set.of();
     }
     var lost = Map.copyOf(unreadable);
     unreadable.clear();
-    var scopes = new TreeSet<Scope>();
+    var scopes = new TreeSet<ReplicationScope>();
     lost.forEach((slotHash, scope) -> {
       var index = indexes.get(scope);
       var entry = index == null ? null : index.entry(slotHash);
@@ -362,12 +362,12 @@ public final class IndexedRecordSet {
    * Returns the versions of the corrupt records in a scope that have not been repaired yet, by slot
    * hash.
    */
-  public Map<Bytes, RecordVersion> losses(Scope scope) {
+  public Map<Bytes, RecordVersion> losses(ReplicationScope scope) {
     return losses.of(scope);
   }
 
   /** Stops tracking corrupt records in the matching scopes. */
-  public void forgetLosses(Predicate<Scope> scopes) {
+  public void forgetLosses(Predicate<ReplicationScope> scopes) {
     losses.forget(scopes);
   }
 
@@ -388,16 +388,16 @@ public final class IndexedRecordSet {
   }
 
   /** Returns the indexes of the scopes whose hashes are in the range, ordered by hash. */
-  public List<ScopeIndex> indexes(HashBuckets.Range range) {
+  public List<PerScopeRecordIndex> indexes(HashBuckets.Range range) {
     return indexes.within(range);
   }
 
   /** Returns the index of the scope with this hash, or null if the scope has no records. */
-  public @Nullable ScopeIndex index(long hash) {
+  public @Nullable PerScopeRecordIndex index(long hash) {
     return indexes.get(hash);
   }
 
-  public @Nullable ScopeIndex index(Scope scope) {
+  public @Nullable PerScopeRecordIndex index(ReplicationScope scope) {
     return indexes.get(scope);
   }
 
@@ -405,24 +405,25 @@ public final class IndexedRecordSet {
    * Returns the index entries of a scope whose record identifiers (slot hashes) are greater than
    * {@code after} and at most {@code upTo}. A null bound is unbounded.
    */
-  public List<RecordSlotEntries> entries(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
+  public List<RecordIndexEntriesForKey> entries(
+      ReplicationScope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
     var index = indexes.get(scope);
     return index == null ? List.of() : index.entries(after, upTo);
   }
 
-  public @Nullable RecordSlotEntries entry(Scope scope, Bytes slotHash) {
+  public @Nullable RecordIndexEntriesForKey entry(ReplicationScope scope, Bytes slotHash) {
     var index = indexes.get(scope);
     return index == null ? null : index.entry(slotHash);
   }
 
-  public List<SignedRecord> records(Scope scope, Bytes slotHash) {
+  public List<SignedRecord> records(ReplicationScope scope, Bytes slotHash) {
     var entry = entry(scope, slotHash);
     return entry == null
         ? List.of()
         : entry.entries().stream().flatMap(indexed -> body(scope, indexed).stream()).toList();
   }
 
-  private Stream<SignedRecord> read(Scope scope, Predicate<IndexEntry> filter) {
+  private Stream<SignedRecord> read(ReplicationScope scope, Predicate<RecordIndexEntry> filter) {
     var index = indexes.get(scope);
     return index == null
         ? Stream.of()
@@ -432,7 +433,7 @@ public final class IndexedRecordSet {
             .sorted(BY_SLOT);
   }
 
-  private List<SignedRecord> body(Scope scope, IndexEntry indexed) {
+  private List<SignedRecord> body(ReplicationScope scope, RecordIndexEntry indexed) {
     var record = readBody(indexed.hash());
     if (record == null) {
       losses.add(scope, indexed);
@@ -443,9 +444,11 @@ public final class IndexedRecordSet {
   }
 
   private void replace(
-      @Nullable RecordSlotEntries before, @Nullable RecordSlotEntries after, SignedRecord record) {
-    List<IndexEntry> oldEntries = before == null ? List.of() : before.entries();
-    List<IndexEntry> newEntries = after == null ? List.of() : after.entries();
+      @Nullable RecordIndexEntriesForKey before,
+      @Nullable RecordIndexEntriesForKey after,
+      SignedRecord record) {
+    List<RecordIndexEntry> oldEntries = before == null ? List.of() : before.entries();
+    List<RecordIndexEntry> newEntries = after == null ? List.of() : after.entries();
     var index = indexes.getOrCreate(record.scope());
     oldEntries.stream()
         .filter(indexed -> !newEntries.contains(indexed))
@@ -464,20 +467,20 @@ public final class IndexedRecordSet {
     markChanged(record.scope());
   }
 
-  private void markChanged(Scope scope) {
+  private void markChanged(ReplicationScope scope) {
     revision++;
     if (digests != null) {
       staleDigests.add(scope);
     }
   }
 
-  private void removeIfEmpty(ScopeIndex index) {
+  private void removeIfEmpty(PerScopeRecordIndex index) {
     if (index.size() == 0) {
       indexes.remove(index);
     }
   }
 
-  private void removeEntry(ScopeIndex index, IndexEntry indexed) {
+  private void removeEntry(PerScopeRecordIndex index, RecordIndexEntry indexed) {
     index.remove(indexed);
     bodiesOnHeap.remove(indexed.hash());
     writers.remove(index.scope(), indexed);

@@ -6,25 +6,25 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
-import io.selvedge.replication.gossip.ClusterSetQuotas;
-import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.replication.gossip.CrossClusterRecordQuotas;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipStateMachine;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.ReadableScopes;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.RecordReadPermissions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,10 +39,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates records between the connectors of different clusters. It runs a second {@link Gossip}
- * on a subset of the node's store, the scopes that span clusters, so no other record can leave or
- * enter the cluster this way. It exists only on the connectors of an admitted cluster. Not
- * thread-safe.
+ * Replicates records between the connectors of different clusters. It runs a second {@link
+ * GossipStateMachine} on a subset of the node's store, the scopes that span clusters, so no other
+ * record can leave or enter the cluster this way. It exists only on the connectors of an admitted
+ * cluster. Not thread-safe.
  */
 final class ClusterSetGossip {
   /**
@@ -54,17 +54,17 @@ final class ClusterSetGossip {
   /** The number of times that the last record for a cluster is sent, in case of packet loss. */
   private static final int LAST_RECORD_COPIES = 3;
 
-  private final RecordReplica.Identity self;
+  private final RecordReplicationStateMachine.Identity self;
   private final IndexedRecordSet store;
   private final ReplicaAccess replica;
-  private final Gossip gossip;
+  private final GossipStateMachine gossip;
   private final DatagramAuthenticator authenticator;
   private final KeyedLimiter<String> clusterRates =
       new KeyedLimiter<>(FloodLimits.CLUSTER_GOSSIP_BYTES);
-  private final Map<String, RejectionCounts> rejections = new TreeMap<>();
-  private SortedMap<Subject, Peer> peers = new TreeMap<>();
+  private final Map<String, GossipRejectionCounts> rejections = new TreeMap<>();
+  private SortedMap<RecordSubjectId, Peer> peers = new TreeMap<>();
   private Map<IpAddress, Peer> peersByAddress = Map.of();
-  private SortedMap<Subject, Gossip.NeighbourInfo> neighbours = new TreeMap<>();
+  private SortedMap<RecordSubjectId, GossipStateMachine.NeighbourInfo> neighbours = new TreeMap<>();
   private Set<IpAddress> reachable = Set.of();
   private ClusterSetRecordAccessRules rules;
   private @Nullable IpAddress boundAddress;
@@ -72,7 +72,9 @@ final class ClusterSetGossip {
   private int signatureChecks;
   private boolean hasRejected;
 
-  /** The functions of the {@link RecordReplica} that gossip between clusters uses. */
+  /**
+   * The functions of the {@link RecordReplicationStateMachine} that gossip between clusters uses.
+   */
   interface ReplicaAccess {
     /** Returns whether a verified record must not be stored. */
     boolean isGarbage(SignedRecord record);
@@ -82,15 +84,15 @@ final class ClusterSetGossip {
 
     Bytes sign(GossipMessage message);
 
-    void emit(ReplicaEffect effect);
+    void emit(ReplicationEffect effect);
   }
 
   /** A connector of a cluster with which this cluster exchanges records. */
-  private record Peer(Subject id, IpAddress controlAddress, RecordPublicKey key) {}
+  private record Peer(RecordSubjectId id, IpAddress controlAddress, RecordPublicKey key) {}
 
   /** Creates an instance without peers. Call {@link #update} before any other method. */
   ClusterSetGossip(
-      RecordReplica.Identity self,
+      RecordReplicationStateMachine.Identity self,
       IndexedRecordSet store,
       ClusterSetRecordAccessRules rules,
       ReplicaAccess replica,
@@ -105,12 +107,12 @@ final class ClusterSetGossip {
           signatureChecks++;
           return verifier.verify(key, bytes, signature);
         };
-    this.gossip = new Gossip(Set.of(), store.newSubset(), counting::verify, settings);
+    this.gossip = new GossipStateMachine(Set.of(), store.newSubset(), counting::verify, settings);
     this.authenticator = new DatagramAuthenticator(self.subject(), verifier, settings);
   }
 
   /** Returns the control address of the connector with the given key, or null if there is none. */
-  static @Nullable IpAddress controlAddress(ClusterSetView clusterSet, RecordPublicKey key) {
+  static @Nullable IpAddress controlAddress(TrustedClusterSetView clusterSet, RecordPublicKey key) {
     var own = clusterSet.own();
     return own == null
         ? null
@@ -134,7 +136,7 @@ final class ClusterSetGossip {
   /** Applies a changed cluster set. */
   void update(
       ClusterSetRecordAccessRules next,
-      ClusterSetQuotas quotas,
+      CrossClusterRecordQuotas quotas,
       Instant now,
       RandomGenerator random) {
     var clusterSet = next.clusterSet();
@@ -150,12 +152,12 @@ final class ClusterSetGossip {
     updatePeers(clusterSet);
     var subscriptions =
         clusterSet.isHost()
-            ? ScopeSubscriptions.ALL
-            : ScopeSubscriptions.of(next.subscriptions(next::isReplicated));
-    on(new Gossip.GarbageRecordsFound(List.of(), this::isGarbage), now, random);
-    on(new Gossip.AclsChanged(peer -> acl(next, peer.cluster())), now, random);
-    on(new Gossip.ClusterSetQuotasChanged(quotas), now, random);
-    on(new Gossip.SubscriptionsChanged(subscriptions), now, random);
+            ? ReplicationSubscriptions.ALL
+            : ReplicationSubscriptions.of(next.subscriptions(next::isReplicated));
+    on(new GossipStateMachine.GarbageRecordsFound(List.of(), this::isGarbage), now, random);
+    on(new GossipStateMachine.AclsChanged(peer -> acl(next, peer.cluster())), now, random);
+    on(new GossipStateMachine.ClusterSetQuotasChanged(quotas), now, random);
+    on(new GossipStateMachine.SubscriptionsChanged(subscriptions), now, random);
     for (var scope : store.scopes()) {
       if (scope.spansClusters()
           && subscriptions.covers(scope)
@@ -167,18 +169,18 @@ final class ClusterSetGossip {
   }
 
   /** Returns the scopes that a cluster may read. The host reads all, in order to pass them on. */
-  private static ReadableScopes acl(ClusterSetRecordAccessRules rules, String cluster) {
+  private static RecordReadPermissions acl(ClusterSetRecordAccessRules rules, String cluster) {
     return cluster.equals(rules.clusterSet().host())
-        ? ReadableScopes.ALL
-        : new ReadableScopes(false, scope -> rules.clusterMayRead(cluster, scope));
+        ? RecordReadPermissions.ALL
+        : new RecordReadPermissions(false, scope -> rules.clusterMayRead(cluster, scope));
   }
 
-  private void updatePeers(ClusterSetView clusterSet) {
-    var next = new TreeMap<Subject, Peer>();
+  private void updatePeers(TrustedClusterSetView clusterSet) {
+    var next = new TreeMap<RecordSubjectId, Peer>();
     for (var cluster : clusterSet.clusters().values()) {
       if (clusterSet.arePeers(clusterSet.self(), cluster.name())) {
         for (var connector : cluster.connectors()) {
-          var id = new Subject(cluster.name(), connector.name());
+          var id = new RecordSubjectId(cluster.name(), connector.name());
           next.put(
               id,
               new Peer(id, cluster.admission().controlAddress(connector), connector.recordKey()));
@@ -194,8 +196,11 @@ final class ClusterSetGossip {
           sendLast(
               id,
               store.records(
-                  new RecordSlot(
-                      new Scope.ClusterSet(), RecordType.CLUSTER_ADMISSION, admission, writer)));
+                  new RecordSlotKey(
+                      new ReplicationScope.ClusterSet(),
+                      RecordType.CLUSTER_ADMISSION,
+                      admission,
+                      writer)));
         }
       }
     }
@@ -206,14 +211,14 @@ final class ClusterSetGossip {
   }
 
   private void sendOwnProfile() {
-    var profiles = store.records(new Scope.OfMemberCluster(rules.clusterSet().self()));
+    var profiles = store.records(new ReplicationScope.OfMemberCluster(rules.clusterSet().self()));
     neighbours.keySet().forEach(id -> sendLast(id, profiles));
   }
 
   /**
    * Sends records regardless of queues and budgets, because no later exchange will repair a loss.
    */
-  private void sendLast(Subject to, List<SignedRecord> records) {
+  private void sendLast(RecordSubjectId to, List<SignedRecord> records) {
     for (var record : records) {
       for (int i = 0; i < LAST_RECORD_COPIES; i++) {
         send(to, new GossipMessage.Push(List.of(record.bytes())));
@@ -228,21 +233,22 @@ final class ClusterSetGossip {
   }
 
   private void updateNeighbours(Instant now, RandomGenerator random) {
-    var live = new TreeMap<Subject, Gossip.NeighbourInfo>();
+    var live = new TreeMap<RecordSubjectId, GossipStateMachine.NeighbourInfo>();
     peers.forEach((id, peer) -> {
       if (reachable.contains(peer.controlAddress())) {
-        live.put(id, new Gossip.NeighbourInfo(id.cluster(), GossipRateLimitTier.CONNECTOR));
+        live.put(
+            id, new GossipStateMachine.NeighbourInfo(id.cluster(), GossipRateLimitTier.CONNECTOR));
       }
     });
     var address = controlAddress(rules.clusterSet(), self.signer().key());
     if (!live.isEmpty() && !Objects.equals(address, boundAddress)) {
       boundAddress = address;
-      replica.emit(new ReplicaEffect.BindControlAddress(address));
+      replica.emit(new ReplicationEffect.BindControlAddress(address));
     }
     if (!live.equals(neighbours)) {
       neighbours = live;
       on(
-          new Gossip.NeighboursChanged(
+          new GossipStateMachine.NeighboursChanged(
               rules.clusterSet().self(), GossipRateLimitTier.CONNECTOR, live),
           now,
           random);
@@ -254,13 +260,13 @@ final class ClusterSetGossip {
       leaveTicks--;
       sendOwnProfile();
     } else {
-      on(new Gossip.Tick(), now, random);
+      on(new GossipStateMachine.Tick(), now, random);
     }
   }
 
   /** Makes gossip fetch the records again that were rejected earlier. */
   void retryRejected(Instant now, RandomGenerator random) {
-    on(new Gossip.QuotasChanged(_ -> null), now, random);
+    on(new GossipStateMachine.QuotasChanged(_ -> null), now, random);
   }
 
   void receive(IpAddress from, Bytes bytes, Instant now, RandomGenerator random) {
@@ -268,13 +274,13 @@ final class ClusterSetGossip {
     if (peer == null) {
       reject(
           from,
-          RejectionReason.NOT_A_NODE,
+          GossipRejectionReason.NOT_A_NODE,
           "the source address does not belong to a connector of the host or of a partner");
       return;
     }
     var cluster = peer.id().cluster();
     if (!clusterRates.tryTake(cluster, SignedDatagram.cost(bytes.size()), now)) {
-      reject(peer.id(), RejectionReason.RATE, "the sender's cluster exceeded its rate limit");
+      reject(peer.id(), GossipRejectionReason.RATE, "the sender's cluster exceeded its rate limit");
       return;
     }
     switch (authenticator.admitRemote(peer.id(), peer.key(), bytes)) {
@@ -283,7 +289,7 @@ final class ClusterSetGossip {
       case DatagramAuthenticator.Authenticated(var id, var message) -> {
         signatureChecks = 0;
         hasRejected = false;
-        on(new Gossip.MessageReceived(id, message), now, random);
+        on(new GossipStateMachine.MessageReceived(id, message), now, random);
         if (hasRejected) {
           clusterRates.penalize(cluster, (long) signatureChecks * SignedDatagram.COST_MIN);
         }
@@ -310,7 +316,7 @@ final class ClusterSetGossip {
       }
     }
     if (!pushed.isEmpty()) {
-      on(new Gossip.RecordsPublished(pushed), now, random);
+      on(new GossipStateMachine.RecordsPublished(pushed), now, random);
     }
   }
 
@@ -322,7 +328,7 @@ final class ClusterSetGossip {
   /**
    * Finds the records that the node's store has lost to corruption, so that they are fetched again.
    */
-  void onCorruption(Set<Scope> scopes) {
+  void onCorruption(Set<ReplicationScope> scopes) {
     scopes.forEach(scope ->
         gossip
             .records()
@@ -342,44 +348,46 @@ final class ClusterSetGossip {
     return !record.scope().spansClusters() || (!isStored(record) && replica.isGarbage(record));
   }
 
-  private void on(Gossip.Input input, Instant now, RandomGenerator random) {
+  private void on(GossipStateMachine.Input input, Instant now, RandomGenerator random) {
     for (var effect : gossip.on(input, now, random)) {
       switch (effect) {
-        case Gossip.RecordsStored(var records) when input instanceof Gossip.MessageReceived -> {
+        case GossipStateMachine.RecordsStored(var records)
+            when input instanceof GossipStateMachine.MessageReceived -> {
           replica.store(records, now, random);
           records.stream().filter(record -> !isStored(record)).forEach(gossip.records()::remove);
         }
-        case Gossip.Send(var to, var message) -> send(to, message);
-        case Gossip.InputRejected(var from, var cause, var detail) -> reject(from, cause, detail);
+        case GossipStateMachine.Send(var to, var message) -> send(to, message);
+        case GossipStateMachine.InputRejected(var from, var cause, var detail) ->
+            reject(from, cause, detail);
         // Only the node's own store decides what is on disk.
-        case Gossip.RecordsStored _,
-            Gossip.RecordsDropped _,
-            Gossip.CorruptionDetected _,
-            Gossip.OwnVersionConflict _ -> {}
+        case GossipStateMachine.RecordsStored _,
+            GossipStateMachine.RecordsDropped _,
+            GossipStateMachine.CorruptionDetected _,
+            GossipStateMachine.OwnVersionConflict _ -> {}
       }
     }
   }
 
-  private void send(Subject to, GossipMessage message) {
+  private void send(RecordSubjectId to, GossipMessage message) {
     var peer = peers.get(to);
     if (peer != null) {
       replica.emit(
-          new ReplicaEffect.SendToRemoteCluster(peer.controlAddress(), replica.sign(message)));
+          new ReplicationEffect.SendToRemoteCluster(peer.controlAddress(), replica.sign(message)));
     }
   }
 
   /** Returns the number of rejections by the sender's cluster and by reason. */
-  SortedMap<String, SortedMap<RejectionReason, Long>> rejections() {
-    var all = new TreeMap<String, SortedMap<RejectionReason, Long>>();
+  SortedMap<String, SortedMap<GossipRejectionReason, Long>> rejections() {
+    var all = new TreeMap<String, SortedMap<GossipRejectionReason, Long>>();
     rejections.forEach((cluster, counts) -> all.put(cluster, counts.all()));
     return all;
   }
 
-  private void reject(Object from, RejectionReason cause, String detail) {
-    if (from instanceof Subject sender) {
-      rejections.computeIfAbsent(sender.cluster(), _ -> new RejectionCounts()).add(cause, 1);
+  private void reject(Object from, GossipRejectionReason cause, String detail) {
+    if (from instanceof RecordSubjectId sender) {
+      rejections.computeIfAbsent(sender.cluster(), _ -> new GossipRejectionCounts()).add(cause, 1);
     }
     hasRejected = true;
-    replica.emit(new ReplicaEffect.Rejected(from.toString(), cause, detail));
+    replica.emit(new ReplicationEffect.Rejected(from.toString(), cause, detail));
   }
 }

@@ -7,13 +7,13 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.ExportLimitCheck;
-import io.selvedge.replication.trust.LiveRecordRosters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.service.ServiceExportLimitCheck;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -45,19 +45,20 @@ final class ClusterSetLimitEnforcer {
 
   private final IndexedRecordSet records;
   private final long maxStoredBytes;
-  private final Map<Scope, LiveRecordRosters> rosters = new HashMap<>();
-  private final Map<Scope.OfExports, ExportValidationInputs> rights = new HashMap<>();
-  private final Map<Scope, Long> nextSweep = new HashMap<>();
-  private final Set<Scope> unswept = new TreeSet<>();
+  private final Map<ReplicationScope, LiveRecordListsByWriter> rosters = new HashMap<>();
+  private final Map<ReplicationScope.OfExports, ExportValidationInputs> rights = new HashMap<>();
+  private final Map<ReplicationScope, Long> nextSweep = new HashMap<>();
+  private final Set<ReplicationScope> unswept = new TreeSet<>();
   private @Nullable SignedRecord deferredProfile;
-  private int deferralTicks = AuthorityRevocationDeferrer.TIMEOUT_TICKS;
+  private int deferralTicks = AuthorityHandoverDelay.TIMEOUT_TICKS;
   private boolean retry;
   private long ticks;
 
   /** The part of the cluster set that determines which exports of one cluster are valid. */
   private record ExportValidationInputs(
       SortedSet<Cidr> podCidrs, SortedSet<String> namespaces, List<RecordPublicKey> writers) {
-    static @Nullable ExportValidationInputs of(View view, Scope.OfExports scope) {
+    static @Nullable ExportValidationInputs of(
+        TrustedFabricView view, ReplicationScope.OfExports scope) {
       var cluster = view.clusterSet().clusters().get(scope.cluster());
       return cluster == null || !view.clusterSetRules().isReplicated(scope)
           ? null
@@ -76,11 +77,11 @@ final class ClusterSetLimitEnforcer {
   }
 
   /** Returns whether a verified record in a scope that spans clusters may be stored. */
-  boolean accepts(SignedRecord record, View view) {
+  boolean accepts(SignedRecord record, TrustedFabricView view) {
     if (!hasRoomFor(record, view)) {
       return false;
     }
-    if (record.scope() instanceof Scope.OfExports) {
+    if (record.scope() instanceof ReplicationScope.OfExports) {
       return isValidExport(record, view);
     }
     var decoded = record.decode().orElse(null);
@@ -92,7 +93,7 @@ final class ClusterSetLimitEnforcer {
       return !shouldDefer(record, view);
     }
     return deferredProfile != null
-        && record.scope() instanceof Scope.ClusterSet
+        && record.scope() instanceof ReplicationScope.ClusterSet
         && view.with(deferredProfile).clusterSetRules().accepts(decoded, stored);
   }
 
@@ -100,7 +101,7 @@ final class ClusterSetLimitEnforcer {
    * Reserves room for the cluster's own records. Remote exports may grow only in the first half of
    * the store, and other remote records only in the first three quarters.
    */
-  private boolean hasRoomFor(SignedRecord record, View view) {
+  private boolean hasRoomFor(SignedRecord record, TrustedFabricView view) {
     if (record.subject().cluster().equals(view.clusterSet().self())) {
       return true;
     }
@@ -108,19 +109,21 @@ final class ClusterSetLimitEnforcer {
     var index = records.index(record.scope());
     if (entry == null
         && index != null
-        && record.scope() instanceof Scope.OfMemberCluster
+        && record.scope() instanceof ReplicationScope.OfMemberCluster
         && index.size() >= MAX_PROFILE_RECORDS) {
       return false;
     }
     long limit =
-        record.scope() instanceof Scope.OfExports ? maxStoredBytes / 2 : maxStoredBytes / 4 * 3;
+        record.scope() instanceof ReplicationScope.OfExports
+            ? maxStoredBytes / 2
+            : maxStoredBytes / 4 * 3;
     return records.bytes() + record.size() <= limit
         || (entry != null
             && !entry.version().equals(record.version())
             && record.size() <= entry.bytes());
   }
 
-  private boolean isValidExport(SignedRecord record, View view) {
+  private boolean isValidExport(SignedRecord record, TrustedFabricView view) {
     var header = record.header();
     var known = rosters.get(record.scope());
     if (!view.clusterSetRules().isReplicated(record.scope())
@@ -131,24 +134,24 @@ final class ClusterSetLimitEnforcer {
     if (decoded != null && decoded.payload() instanceof Payload.Roster roster) {
       var name = header.subject().cluster();
       var cluster = view.clusterSet().clusters().get(name);
-      return record.scope().equals(new Scope.OfExports(name))
+      return record.scope().equals(new ReplicationScope.OfExports(name))
           && cluster != null
           && cluster.hasConnector(header.writer())
           && roster.slices() <= MAX_ROSTER_SLICES
-          && header.subject().equals(ExportPublisher.rosterSubject(name, roster.slice()));
+          && header.subject().equals(ServiceExportPublisher.rosterSubject(name, roster.slice()));
     }
-    return decoded != null && ExportLimitCheck.violation(decoded, view.clusterSet()) == null;
+    return decoded != null && ServiceExportLimitCheck.violation(decoded, view.clusterSet()) == null;
   }
 
   /**
    * Defers a profile of the host that revokes the authority that admitted this cluster, until the
    * new authority's admission has arrived. The cluster would otherwise lose the tunnel through
-   * which that admission arrives. See {@link AuthorityRevocationDeferrer} for the timeout.
+   * which that admission arrives. See {@link AuthorityHandoverDelay} for the timeout.
    */
-  private boolean shouldDefer(SignedRecord record, View view) {
+  private boolean shouldDefer(SignedRecord record, TrustedFabricView view) {
     var clusterSet = view.clusterSet();
     if (clusterSet.isHost()
-        || !record.scope().equals(new Scope.OfMemberCluster(clusterSet.host()))) {
+        || !record.scope().equals(new ReplicationScope.OfMemberCluster(clusterSet.host()))) {
       return false;
     }
     if (deferralTicks > 0
@@ -181,7 +184,7 @@ final class ClusterSetLimitEnforcer {
    * Returns the admissions and profiles that are garbage in a changed cluster set, and schedules
    * the affected exports for {@link #sweepExports}.
    */
-  List<SignedRecord> onClusterSetChanged(View view) {
+  List<SignedRecord> onClusterSetChanged(TrustedFabricView view) {
     var rules = view.clusterSetRules();
     if (!rules.hasMembershipRecord()) {
       return List.of();
@@ -190,19 +193,19 @@ final class ClusterSetLimitEnforcer {
         || (deferredProfile != null
             && records.previewMerge(deferredProfile) != IndexedRecordSet.MergeResult.ACCEPTED)) {
       deferredProfile = null;
-      deferralTicks = AuthorityRevocationDeferrer.TIMEOUT_TICKS;
+      deferralTicks = AuthorityHandoverDelay.TIMEOUT_TICKS;
     }
     rights
         .entrySet()
         .removeIf(each -> !each.getValue().equals(ExportValidationInputs.of(view, each.getKey())));
     var garbage = new ArrayList<SignedRecord>();
     for (var scope : records.scopes()) {
-      if (scope instanceof Scope.OfExports exports) {
+      if (scope instanceof ReplicationScope.OfExports exports) {
         if (!rights.containsKey(exports)) {
           unswept.add(scope);
         }
       } else if (scope.spansClusters()
-          && !(deferredProfile != null && scope instanceof Scope.ClusterSet)) {
+          && !(deferredProfile != null && scope instanceof ReplicationScope.ClusterSet)) {
         garbage.addAll(records.matching(scope, entry -> rules.isGarbage(scope, entry.writer())));
       }
     }
@@ -210,14 +213,14 @@ final class ClusterSetLimitEnforcer {
   }
 
   /** Returns the exports that their writers have deleted or that the limits no longer permit. */
-  List<SignedRecord> sweepExports(View view) {
+  List<SignedRecord> sweepExports(TrustedFabricView view) {
     if (unswept.isEmpty()) {
       return List.of();
     }
     var garbage = new ArrayList<SignedRecord>();
     nextSweep.values().removeIf(due -> due <= ticks);
     for (var scope : List.copyOf(unswept)) {
-      if (scope instanceof Scope.OfExports exports && !nextSweep.containsKey(scope)) {
+      if (scope instanceof ReplicationScope.OfExports exports && !nextSweep.containsKey(scope)) {
         var stored = records.records(scope);
         var now = ExportValidationInputs.of(view, exports);
         rights.compute(exports, (_, _) -> now);
@@ -230,8 +233,8 @@ final class ClusterSetLimitEnforcer {
     return garbage;
   }
 
-  private static LiveRecordRosters rostersAmong(List<SignedRecord> stored) {
-    return LiveRecordRosters.of(
+  private static LiveRecordListsByWriter rostersAmong(List<SignedRecord> stored) {
+    return LiveRecordListsByWriter.of(
         stored.stream()
             .filter(record -> record.type().equals(RecordType.ROSTER))
             .flatMap(record -> record.decode().stream())

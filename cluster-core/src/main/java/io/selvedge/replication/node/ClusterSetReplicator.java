@@ -4,20 +4,20 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.replication.gossip.ClusterSetQuotas;
-import io.selvedge.replication.gossip.Gossip;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.CrossClusterRecordQuotas;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipStateMachine;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServiceExportReader;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.Collection;
@@ -33,29 +33,29 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the part of a {@link RecordReplica}'s work that concerns a cluster set. It applies the
- * cluster set's rules to the store, publishes and reads exported Services, and runs the gossip with
- * other clusters on a connector. Not thread-safe.
+ * Performs the part of a {@link RecordReplicationStateMachine}'s work that concerns a cluster set.
+ * It applies the cluster set's rules to the store, publishes and reads exported Services, and runs
+ * the gossip with other clusters on a connector. Not thread-safe.
  */
 final class ClusterSetReplicator {
-  private final RecordReplica.Identity self;
+  private final RecordReplicationStateMachine.Identity self;
   private final IndexedRecordSet stored;
   private final LocalRecordPublisher own;
   private final ReplicaAccess replica;
-  private final ReplicaEffectQueue effects;
+  private final ReplicationEffectQueue effects;
   private final SignatureVerifier verifier;
   private final GossipSettings settings;
   private final ClusterSetLimitEnforcer gate;
-  private final ExportPublisher ownExports;
+  private final ServiceExportPublisher ownExports;
   private final TrustedServiceExportReader exports = new TrustedServiceExportReader();
-  private final ExportedEdgePublisher ownEdges;
-  private final ExportedEdgeLoader remoteEdges;
+  private final ExportedEdgeRecordPublisher ownEdges;
+  private final ExportedEdgeRecordLoader remoteEdges;
 
   /**
    * The records of a cluster set that came from a trusted source, but whose chain of trust has not
    * arrived yet. A join provides them before the authority has published the membership.
    */
-  private final Map<RecordSlot, SignedRecord> awaitingTrust = new TreeMap<>();
+  private final Map<RecordSlotKey, SignedRecord> awaitingTrust = new TreeMap<>();
 
   private @Nullable ClusterSetRecordAccessRules appliedRules;
   private @Nullable ClusterSetGossip clusterGossip;
@@ -63,7 +63,7 @@ final class ClusterSetReplicator {
 
   /** The access to the view and to the gossip within this cluster. */
   interface ReplicaAccess {
-    View view();
+    TrustedFabricView view();
 
     /** Returns whether storing a record would change the store. */
     boolean isNew(SignedRecord record);
@@ -75,18 +75,18 @@ final class ClusterSetReplicator {
     boolean maySign();
 
     /** Passes an input to the gossip within this cluster, and processes its effects. */
-    void gossip(Gossip.Input input, Instant now, RandomGenerator random);
+    void gossip(GossipStateMachine.Input input, Instant now, RandomGenerator random);
 
     /** Reapplies the quotas, which makes gossip fetch previously rejected records again. */
     void updateQuotas(Instant now, RandomGenerator random);
   }
 
   ClusterSetReplicator(
-      RecordReplica.Identity self,
+      RecordReplicationStateMachine.Identity self,
       IndexedRecordSet stored,
       LocalRecordPublisher own,
       ReplicaAccess replica,
-      ReplicaEffectQueue effects,
+      ReplicationEffectQueue effects,
       SignatureVerifier verifier,
       GossipSettings settings) {
     this.self = self;
@@ -98,20 +98,21 @@ final class ClusterSetReplicator {
     this.settings = settings;
     this.gate = new ClusterSetLimitEnforcer(stored, settings);
     Consumer<String> onFailure =
-        problem -> effects.reject(self.subject().toString(), RejectionReason.NOT_GRANTED, problem);
-    this.ownExports = new ExportPublisher(own, self.signer().key(), onFailure);
-    this.ownEdges = new ExportedEdgePublisher(own, self.signer().key(), onFailure);
-    this.remoteEdges = new ExportedEdgeLoader(self.subject());
+        problem ->
+            effects.reject(self.subject().toString(), GossipRejectionReason.NOT_GRANTED, problem);
+    this.ownExports = new ServiceExportPublisher(own, self.signer().key(), onFailure);
+    this.ownEdges = new ExportedEdgeRecordPublisher(own, self.signer().key(), onFailure);
+    this.remoteEdges = new ExportedEdgeRecordLoader(self.subject());
   }
 
   /** Returns the view with the cluster set that this connector is leaving, if there is one. */
-  View viewForPlanning() {
+  TrustedFabricView viewForPlanning() {
     var leaving = clusterGossip == null ? null : clusterGossip.leaving();
     return leaving == null ? replica.view() : replica.view().withClusterSet(leaving);
   }
 
   /** Returns the rejections that remote connectors caused, by their cluster. */
-  SortedMap<String, SortedMap<RejectionReason, Long>> rejections() {
+  SortedMap<String, SortedMap<GossipRejectionReason, Long>> rejections() {
     return clusterGossip == null ? Collections.emptySortedMap() : clusterGossip.rejections();
   }
 
@@ -150,12 +151,12 @@ final class ClusterSetReplicator {
     deleteGarbage(gate.sweepExports(replica.view()), now, random);
     var exported = exports.read(stored, replica.view().clusterSet());
     if (exported != null) {
-      effects.add(new ReplicaEffect.ExportsUpdated(exported));
+      effects.add(new ReplicationEffect.ExportsUpdated(exported));
     }
   }
 
   /** Returns the view with the current records about remote edges; the same view if it has them. */
-  View withRemoteEdges(View view, Instant now) {
+  TrustedFabricView withRemoteEdges(TrustedFabricView view, Instant now) {
     return remoteEdges.update(view, stored, now);
   }
 
@@ -196,7 +197,7 @@ final class ClusterSetReplicator {
     }
   }
 
-  void onCorruption(Set<Scope> scopes) {
+  void onCorruption(Set<ReplicationScope> scopes) {
     ownExports.invalidate();
     ownEdges.invalidate();
     if (clusterGossip != null) {
@@ -218,7 +219,7 @@ final class ClusterSetReplicator {
               (one, other) -> one.version().compareTo(other.version()) > 0 ? one : other);
         } else {
           effects.reject(
-              self.subject().toString(), RejectionReason.BAD_SIGNATURE, record.toString());
+              self.subject().toString(), GossipRejectionReason.BAD_SIGNATURE, record.toString());
         }
       }
     }
@@ -229,7 +230,10 @@ final class ClusterSetReplicator {
 
   private void storeAwaitingTrust(Instant now, RandomGenerator random) {
     if (!awaitingTrust.isEmpty()) {
-      replica.gossip(new Gossip.RecordsPublished(List.copyOf(awaitingTrust.values())), now, random);
+      replica.gossip(
+          new GossipStateMachine.RecordsPublished(List.copyOf(awaitingTrust.values())),
+          now,
+          random);
       awaitingTrust.values().removeIf(record -> !replica.isNew(record));
     }
   }
@@ -246,12 +250,12 @@ final class ClusterSetReplicator {
     var edges =
         replica.maySign() ? ownEdges.changes(stored, replica.view()) : List.<SignedRecord>of();
     if (!edges.isEmpty()) {
-      replica.gossip(new Gossip.RecordsPublished(edges), now, random);
+      replica.gossip(new GossipStateMachine.RecordsPublished(edges), now, random);
     }
     if (clusterGossip != null) {
       clusterGossip.tick(now, random);
       if (stopClusterGossipIfFinished()) {
-        effects.add(new ReplicaEffect.ViewUpdated(replica.view()));
+        effects.add(new ReplicationEffect.ViewUpdated(replica.view()));
       }
     }
   }
@@ -264,8 +268,8 @@ final class ClusterSetReplicator {
       return;
     }
     appliedRules = rules;
-    var quotas = new ClusterSetQuotas(rules);
-    replica.gossip(new Gossip.ClusterSetQuotasChanged(quotas), now, random);
+    var quotas = new CrossClusterRecordQuotas(rules);
+    replica.gossip(new GossipStateMachine.ClusterSetQuotasChanged(quotas), now, random);
     if (clusterGossip == null
         && ClusterSetGossip.controlAddress(replica.view().clusterSet(), self.signer().key())
             != null) {
@@ -287,7 +291,7 @@ final class ClusterSetReplicator {
       return false;
     }
     clusterGossip = null;
-    effects.add(new ReplicaEffect.BindControlAddress(null));
+    effects.add(new ReplicationEffect.BindControlAddress(null));
     return true;
   }
 
@@ -295,14 +299,15 @@ final class ClusterSetReplicator {
     if (replica.maySign()) {
       var changes = ownExports.changes(stored, replica.view().clusterSet().own());
       if (!changes.isEmpty()) {
-        replica.gossip(new Gossip.RecordsPublished(changes), now, random);
+        replica.gossip(new GossipStateMachine.RecordsPublished(changes), now, random);
       }
     }
   }
 
   private void deleteGarbage(List<SignedRecord> garbage, Instant now, RandomGenerator random) {
     if (!garbage.isEmpty()) {
-      replica.gossip(new Gossip.GarbageRecordsFound(garbage, replica::isGarbage), now, random);
+      replica.gossip(
+          new GossipStateMachine.GarbageRecordsFound(garbage, replica::isGarbage), now, random);
     }
   }
 
@@ -311,7 +316,8 @@ final class ClusterSetReplicator {
   }
 
   private boolean isOwnExport(SignedRecord record) {
-    return record.scope() instanceof Scope.OfExports && record.writer().equals(self.signer().key());
+    return record.scope() instanceof ReplicationScope.OfExports
+        && record.writer().equals(self.signer().key());
   }
 
   /** Connects gossip between clusters to the replica's store and effects. */
@@ -323,7 +329,7 @@ final class ClusterSetReplicator {
 
     @Override
     public void store(List<SignedRecord> records, Instant now, RandomGenerator random) {
-      replica.gossip(new Gossip.RecordsPublished(records), now, random);
+      replica.gossip(new GossipStateMachine.RecordsPublished(records), now, random);
       for (var record : records) {
         if (record.writer().equals(self.signer().key())) {
           own.raiseAbove(record.version()); // an earlier run signed it, and lost its disk
@@ -339,7 +345,7 @@ final class ClusterSetReplicator {
     }
 
     @Override
-    public void emit(ReplicaEffect effect) {
+    public void emit(ReplicationEffect effect) {
       effects.add(effect);
     }
   }

@@ -5,17 +5,17 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import java.time.Instant;
@@ -53,15 +53,15 @@ final class DatagramAuthenticator {
   private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
 
   private final SignatureVerifier verifier;
-  private final KeyedLimiter<Subject> byteRates;
+  private final KeyedLimiter<RecordSubjectId> byteRates;
 
   /** Limits the datagrams of nodes that must throttle their traffic to this node. */
-  private final KeyedLimiter<Subject> datagramRates =
+  private final KeyedLimiter<RecordSubjectId> datagramRates =
       new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
 
-  private final Subject self;
+  private final RecordSubjectId self;
 
-  DatagramAuthenticator(Subject self, SignatureVerifier verifier, GossipSettings settings) {
+  DatagramAuthenticator(RecordSubjectId self, SignatureVerifier verifier, GossipSettings settings) {
     this.self = self;
     this.verifier = verifier;
     this.byteRates = new KeyedLimiter<>(settings.receiveRate());
@@ -70,54 +70,54 @@ final class DatagramAuthenticator {
   sealed interface Result {}
 
   /** An authenticated message and the node that sent it. */
-  record Authenticated(Subject from, GossipMessage message) implements Result {}
+  record Authenticated(RecordSubjectId from, GossipMessage message) implements Result {}
 
-  record Rejected(RejectionReason cause, String detail) implements Result {}
+  record Rejected(GossipRejectionReason cause, String detail) implements Result {}
 
-  Result admit(View view, IpAddress address, Bytes bytes, Instant now) {
+  Result admit(TrustedFabricView view, IpAddress address, Bytes bytes, Instant now) {
     var from = view.nodeAt(address);
     var grant = view.nodeGrant(from);
     if (from == null || grant == null) {
       return new Rejected(
-          RejectionReason.NOT_A_NODE, "the source address does not belong to a trusted node");
+          GossipRejectionReason.NOT_A_NODE, "the source address does not belong to a trusted node");
     }
     try {
       var datagram = SignedDatagram.parse(bytes);
       if (!grant.recordKey().equals(datagram.sender())) {
         return new Rejected(
-            RejectionReason.WRONG_KEY, "the signing key does not match the sender's grant");
+            GossipRejectionReason.WRONG_KEY, "the signing key does not match the sender's grant");
       }
       boolean rateLimited =
           isConnectorOrAuthority(view, self) && GossipRateLimitTier.of(grant).isRateLimited();
       if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
           || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
-        return new Rejected(RejectionReason.RATE, "the sender exceeded its rate limit");
+        return new Rejected(GossipRejectionReason.RATE, "the sender exceeded its rate limit");
       }
       return verify(from, datagram, bytes);
     } catch (MalformedRecordException malformed) {
-      return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
+      return new Rejected(GossipRejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
     }
   }
 
   /** Authenticates a datagram from a remote connector. The caller must limit the sender's rate. */
-  Result admitRemote(Subject from, RecordPublicKey key, Bytes bytes) {
+  Result admitRemote(RecordSubjectId from, RecordPublicKey key, Bytes bytes) {
     try {
       var datagram = SignedDatagram.parse(bytes);
       return key.equals(datagram.sender())
           ? verify(from, datagram, bytes)
           : new Rejected(
-              RejectionReason.WRONG_KEY,
+              GossipRejectionReason.WRONG_KEY,
               "the signing key does not match the profile of the sender's cluster");
     } catch (MalformedRecordException malformed) {
-      return new Rejected(RejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
+      return new Rejected(GossipRejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
     }
   }
 
-  private Result verify(Subject from, SignedDatagram datagram, Bytes bytes)
+  private Result verify(RecordSubjectId from, SignedDatagram datagram, Bytes bytes)
       throws MalformedRecordException {
     var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
     if (message == null) {
-      return new Rejected(RejectionReason.BAD_SIGNATURE, "the signature is invalid");
+      return new Rejected(GossipRejectionReason.BAD_SIGNATURE, "the signature is invalid");
     }
     if (bytes.size() <= MAX_CACHED_BYTES) {
       verified.put(bytes, true);
@@ -130,7 +130,10 @@ final class DatagramAuthenticator {
    * There is no penalty if the node only forwarded the records of other writers.
    */
   void penalize(
-      View view, Subject node, GossipMessage message, Predicate<SignedRecord> wasRejected) {
+      TrustedFabricView view,
+      RecordSubjectId node,
+      GossipMessage message,
+      Predicate<SignedRecord> wasRejected) {
     List<Bytes> pushed = message instanceof GossipMessage.Push(var records) ? records : List.of();
     if (isConnectorOrAuthority(view, node)
         ? writesTooFast(view, node, pushed, wasRejected)
@@ -146,7 +149,10 @@ final class DatagramAuthenticator {
    * yet.
    */
   private static boolean writesTooFast(
-      View view, Subject sender, List<Bytes> pushed, Predicate<SignedRecord> wasRejected) {
+      TrustedFabricView view,
+      RecordSubjectId sender,
+      List<Bytes> pushed,
+      Predicate<SignedRecord> wasRejected) {
     var ownRejected = wasRejected.and(record -> sender.equals(writer(view, record)));
     return pushed.stream().anyMatch(each -> matches(each, ownRejected));
   }
@@ -155,7 +161,8 @@ final class DatagramAuthenticator {
    * Returns whether all pushed records were written by other known nodes. A node that only forwards
    * records is not responsible for their writers' rates.
    */
-  private static boolean onlyForwards(View view, Subject node, List<Bytes> pushed) {
+  private static boolean onlyForwards(
+      TrustedFabricView view, RecordSubjectId node, List<Bytes> pushed) {
     Predicate<SignedRecord> ofAnother =
         record -> {
           var writer = writer(view, record);
@@ -164,7 +171,7 @@ final class DatagramAuthenticator {
     return !pushed.isEmpty() && pushed.stream().allMatch(each -> matches(each, ofAnother));
   }
 
-  private static @Nullable Subject writer(View view, SignedRecord record) {
+  private static @Nullable RecordSubjectId writer(TrustedFabricView view, SignedRecord record) {
     return view.writerOf(record.writer());
   }
 
@@ -176,7 +183,7 @@ final class DatagramAuthenticator {
     }
   }
 
-  private static boolean isConnectorOrAuthority(View view, Subject node) {
+  private static boolean isConnectorOrAuthority(TrustedFabricView view, RecordSubjectId node) {
     var grant = view.nodeGrant(node);
     return grant != null && grant.isConnectorOrAuthority();
   }

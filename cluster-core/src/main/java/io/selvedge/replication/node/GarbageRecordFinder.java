@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.node;
 
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -18,8 +18,10 @@ final class GarbageRecordFinder {
   private GarbageRecordFinder() {}
 
   /** Returns all stored records that are garbage according to the view. */
-  static List<SignedRecord> all(IndexedRecordSet stored, View view) {
-    var garbage = inScopes(stored.scopes().stream().filter(Scope::isInView).toList(), stored, view);
+  static List<SignedRecord> all(IndexedRecordSet stored, TrustedFabricView view) {
+    var garbage =
+        inScopes(
+            stored.scopes().stream().filter(ReplicationScope::isInView).toList(), stored, view);
     // Service records are numerous and become garbage only when their writer is revoked, so
     // read only the records of revoked writers.
     for (var usage : stored.usages()) {
@@ -38,7 +40,10 @@ final class GarbageRecordFinder {
    * @param changed the scopes whose records changed since that view
    */
   static List<SignedRecord> since(
-      View before, Collection<Scope> changed, IndexedRecordSet stored, View view) {
+      TrustedFabricView before,
+      Collection<ReplicationScope> changed,
+      IndexedRecordSet stored,
+      TrustedFabricView view) {
     if (!view.trust().sameAuthorities(before.trust())) {
       return all(stored, view);
     }
@@ -46,7 +51,9 @@ final class GarbageRecordFinder {
     for (var key : view.trust().revokedSince(before.trust())) {
       var node = before.writerOf(key);
       var records =
-          node == null ? stored.recordsOf(key) : stored.recordsOf(key, new Scope.OfNode(node));
+          node == null
+              ? stored.recordsOf(key)
+              : stored.recordsOf(key, new ReplicationScope.OfNode(node));
       records.stream()
           .filter(record -> !changed.contains(record.scope()) && view.isGarbage(record))
           .forEach(garbage::add);
@@ -55,7 +62,7 @@ final class GarbageRecordFinder {
   }
 
   private static List<SignedRecord> inScopes(
-      Collection<Scope> scopes, IndexedRecordSet stored, View view) {
+      Collection<ReplicationScope> scopes, IndexedRecordSet stored, TrustedFabricView view) {
     var garbage = new ArrayList<SignedRecord>();
     for (var scope : scopes) {
       var rules = view.gcRules(scope);

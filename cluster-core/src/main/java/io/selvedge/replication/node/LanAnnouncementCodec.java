@@ -5,10 +5,10 @@ package io.selvedge.replication.node;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
@@ -29,7 +29,7 @@ final class LanAnnouncementCodec {
   sealed interface ParseResult {}
 
   /** The records of one node from a parsed announcement. Their signatures are not yet verified. */
-  record Parsed(Subject node, List<SignedRecord> records) implements ParseResult {}
+  record Parsed(RecordSubjectId node, List<SignedRecord> records) implements ParseResult {}
 
   record Invalid(String reason) implements ParseResult {}
 
@@ -37,7 +37,7 @@ final class LanAnnouncementCodec {
    * Builds an edge's announcement from the records in its node scope. Returns null unless they
    * include its trusted grant and its endpoint.
    */
-  static @Nullable Bytes of(List<SignedRecord> ownScope, View view) {
+  static @Nullable Bytes of(List<SignedRecord> ownScope, TrustedFabricView view) {
     var encoded = new ArrayList<Bytes>();
     boolean granted = false;
     boolean complete = false;
@@ -80,7 +80,8 @@ final class LanAnnouncementCodec {
       var node = records.getFirst().subject();
       for (var record : records) {
         var header = record.header();
-        if (!header.subject().equals(node) || !header.scope().equals(new Scope.OfNode(node))) {
+        if (!header.subject().equals(node)
+            || !header.scope().equals(new ReplicationScope.OfNode(node))) {
           return new Invalid("a LAN announcement must contain records of only one node");
         }
       }

@@ -3,9 +3,9 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.gossip.GossipRejectionReason;
+import io.selvedge.replication.gossip.GossipStateMachine;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -19,12 +19,13 @@ final class LanAnnouncementFilter {
    */
   static final int MAX_ANNOUNCEMENTS_PER_TICK = 64;
 
-  private final Subject self;
+  private final RecordSubjectId self;
   private final Predicate<SignedRecord> isNew;
-  private final ReplicaEffectQueue effects;
+  private final ReplicationEffectQueue effects;
   private int announcementsThisTick;
 
-  LanAnnouncementFilter(Subject self, Predicate<SignedRecord> isNew, ReplicaEffectQueue effects) {
+  LanAnnouncementFilter(
+      RecordSubjectId self, Predicate<SignedRecord> isNew, ReplicationEffectQueue effects) {
     this.self = self;
     this.isNew = isNew;
     this.effects = effects;
@@ -35,18 +36,18 @@ final class LanAnnouncementFilter {
   }
 
   /** Returns the new records of an announcement, or null if there are none to process. */
-  Gossip.@Nullable LanRecordsReceived admit(Bytes announcement) {
+  GossipStateMachine.@Nullable LanRecordsReceived admit(Bytes announcement) {
     switch (LanAnnouncementCodec.parse(announcement)) {
       case LanAnnouncementCodec.Invalid(var detail) -> {
         if (tryCount()) {
-          effects.reject("lan", RejectionReason.MALFORMED, detail);
+          effects.reject("lan", GossipRejectionReason.MALFORMED, detail);
         }
       }
       case LanAnnouncementCodec.Parsed(var node, _) when node.equals(self) -> {}
       case LanAnnouncementCodec.Parsed(var node, var records) -> {
         var newRecords = records.stream().filter(isNew).map(SignedRecord::bytes).toList();
         if (!newRecords.isEmpty() && tryCount()) {
-          return new Gossip.LanRecordsReceived(node, newRecords);
+          return new GossipStateMachine.LanRecordsReceived(node, newRecords);
         }
       }
     }
@@ -56,7 +57,7 @@ final class LanAnnouncementFilter {
   private boolean tryCount() {
     boolean allowed = ++announcementsThisTick <= MAX_ANNOUNCEMENTS_PER_TICK;
     if (!allowed) {
-      effects.countRejections(RejectionReason.RATE, 1);
+      effects.countRejections(GossipRejectionReason.RATE, 1);
     }
     return allowed;
   }

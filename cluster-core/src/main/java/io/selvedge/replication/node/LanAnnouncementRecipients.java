@@ -3,8 +3,8 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -20,7 +20,7 @@ public final class LanAnnouncementRecipients {
    * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the node
    * is not an edge.
    */
-  public static SortedSet<IkeKey> of(Subject node, View view) {
+  public static SortedSet<IkeKey> of(RecordSubjectId node, TrustedFabricView view) {
     var keys = new TreeSet<IkeKey>();
     var own = view.nodeGrant(node);
     if (own == null || !own.isEdge()) {

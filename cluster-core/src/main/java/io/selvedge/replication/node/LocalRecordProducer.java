@@ -8,12 +8,12 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.ObservedNatEndpoint;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -30,10 +30,10 @@ final class LocalRecordProducer {
   private static final int IKE_PORT = 500;
 
   private final LocalRecordPublisher own;
-  private final Subject self;
+  private final RecordSubjectId self;
   private final Map<RecordType, Payload> payloads = new TreeMap<>();
 
-  LocalRecordProducer(LocalRecordPublisher own, Subject self) {
+  LocalRecordProducer(LocalRecordPublisher own, RecordSubjectId self) {
     this.own = own;
     this.self = self;
   }
@@ -42,7 +42,8 @@ final class LocalRecordProducer {
    * Returns a new endpoint record if the underlay addresses differ from the published ones. If the
    * host has no usable address, the previous record stays in effect.
    */
-  List<SignedRecord> endpoint(View view, IndexedRecordSet stored, Collection<IpAddress> underlay) {
+  List<SignedRecord> endpoint(
+      TrustedFabricView view, IndexedRecordSet stored, Collection<IpAddress> underlay) {
     var settings = view.fabricSettings();
     if (settings == null) {
       return List.of();
@@ -81,7 +82,9 @@ final class LocalRecordProducer {
    * if its observed address is not among its endpoint addresses.
    */
   List<SignedRecord> observations(
-      View view, IndexedRecordSet stored, Map<Subject, ObservedEndpoint> observed) {
+      TrustedFabricView view,
+      IndexedRecordSet stored,
+      Map<RecordSubjectId, ObservedEndpoint> observed) {
     var records = new ArrayList<SignedRecord>();
     for (var entry : observed.entrySet()) {
       var endpoint = view.endpoint(entry.getKey());
@@ -105,7 +108,8 @@ final class LocalRecordProducer {
    * Returns whether an observation differs from the published one. Port changes are ignored,
    * because NAT devices reassign ports arbitrarily.
    */
-  private boolean hasChanged(IndexedRecordSet stored, Subject peer, ObservedNatEndpoint seen) {
+  private boolean hasChanged(
+      IndexedRecordSet stored, RecordSubjectId peer, ObservedNatEndpoint seen) {
     return !(own.currentPayload(stored, seen.type(), peer) instanceof ObservedNatEndpoint known
         && known.address().equals(seen.address())
         && known.behindNat() == seen.behindNat());

@@ -4,11 +4,11 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -72,8 +72,9 @@ final class LocalRecordPublisher {
    * Returns the payload that this node currently publishes for a type and subject. Returns null if
    * there is none, or if there are two conflicting records.
    */
-  @Nullable Payload currentPayload(IndexedRecordSet stored, RecordType type, Subject subject) {
-    var slot = new RecordSlot(new Scope.OfNode(subject), type, subject, signer.key());
+  @Nullable Payload currentPayload(
+      IndexedRecordSet stored, RecordType type, RecordSubjectId subject) {
+    var slot = new RecordSlotKey(new ReplicationScope.OfNode(subject), type, subject, signer.key());
     var records = stored.records(slot);
     return records.size() == 1 ? records.getFirst().decodePayload() : null;
   }
@@ -82,10 +83,11 @@ final class LocalRecordPublisher {
    * Signs a new record in the subject's node scope, or returns null if the current record has the
    * same payload.
    */
-  @Nullable SignedRecord signIfChanged(IndexedRecordSet stored, Subject subject, Payload payload) {
+  @Nullable SignedRecord signIfChanged(
+      IndexedRecordSet stored, RecordSubjectId subject, Payload payload) {
     if (payload.equals(currentPayload(stored, payload.type(), subject))) {
       return null;
     }
-    return signer.sign(subject, new Scope.OfNode(subject), versions.next(), payload);
+    return signer.sign(subject, new ReplicationScope.OfNode(subject), versions.next(), payload);
   }
 }

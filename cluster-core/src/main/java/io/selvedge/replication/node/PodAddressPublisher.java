@@ -6,7 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordHeader;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.index.IndexedRecordSet;
@@ -37,7 +37,7 @@ final class PodAddressPublisher {
   private static final int FILL_BYTES = 10_000;
 
   private final LocalRecordPublisher own;
-  private final RecordReplica.Identity self;
+  private final RecordReplicationStateMachine.Identity self;
   private final Consumer<String> onFailure;
   private final TokenBucket rate = new TokenBucket(FloodLimits.POD_ADDRESSES, Instant.EPOCH);
   private @Nullable List<PodAddresses.Entry> desired;
@@ -45,7 +45,9 @@ final class PodAddressPublisher {
   private boolean dirty;
 
   PodAddressPublisher(
-      LocalRecordPublisher own, RecordReplica.Identity self, Consumer<String> onFailure) {
+      LocalRecordPublisher own,
+      RecordReplicationStateMachine.Identity self,
+      Consumer<String> onFailure) {
     this.own = own;
     this.self = self;
     this.onFailure = onFailure;
@@ -94,7 +96,7 @@ final class PodAddressPublisher {
                 payload.type(),
                 NodePods.subject(self.subject(), part),
                 self.signer().key(),
-                new Scope.OfNode(self.subject()),
+                new ReplicationScope.OfNode(self.subject()),
                 own.nextVersion());
         records.add(own.sign(header, payload));
       }

@@ -3,7 +3,7 @@
 package io.selvedge.replication.policy;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
@@ -46,7 +46,7 @@ public final class PolicyRecordPacker {
   private PersistentSortedMap<String, PodIdentity> pods = PersistentSortedMap.empty();
   private final SortedMap<Integer, PolicySnapshotIndex.Entry> entries = new TreeMap<>();
   private final SortedMap<String, PolicySnapshotBucket> buckets = new TreeMap<>();
-  private final ReferencedCloudPodFilter peers = new ReferencedCloudPodFilter();
+  private final PolicyRelevantPodFilter peers = new PolicyRelevantPodFilter();
 
   /**
    * The payloads of a policy snapshot.
@@ -82,7 +82,7 @@ public final class PolicyRecordPacker {
     }
     return new PackedSnapshot(
         new PolicySnapshotIndex(intent.enabled(), intent.listsAllPods(), 0, entries),
-        Immutable.sortedMap(buckets));
+        ImmutableCopies.sortedMap(buckets));
   }
 
   /**

@@ -9,13 +9,13 @@ import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
@@ -66,7 +66,7 @@ final class PolicySnapshotReader {
 
   private boolean updating;
   private boolean indexChanged = true;
-  private final Set<Scope> changedScopes = new HashSet<>();
+  private final Set<ReplicationScope> changedScopes = new HashSet<>();
   private final List<SignedRecord> added = new ArrayList<>();
   private final Set<Bytes> removed = new LinkedHashSet<>();
 
@@ -101,12 +101,12 @@ final class PolicySnapshotReader {
     indexChanged = true;
   }
 
-  void markBucketChanged(Scope scope) {
+  void markBucketChanged(ReplicationScope scope) {
     changedScopes.add(scope);
   }
 
   /** Adopts the snapshot that an earlier run saved, if an authority of this fabric signed it. */
-  void restore(List<SignedRecord> saved, View view) {
+  void restore(List<SignedRecord> saved, TrustedFabricView view) {
     var records = new IndexedRecordSet(saved);
     var writers = saved.stream().map(each -> each.writer()).distinct();
     adoptFirstComplete(records, writers.filter(view::isAuthority).toList());
@@ -118,7 +118,7 @@ final class PolicySnapshotReader {
   void read(IndexedRecordSet stored, List<RecordPublicKey> authorities) {
     if (indexChanged) {
       selectTarget(stored, authorities);
-      changedScopes.addAll(Scope.OfService.SHARDS);
+      changedScopes.addAll(ReplicationScope.OfService.SHARDS);
       indexChanged = false;
     }
     if (changedScopes.isEmpty()) {
@@ -182,8 +182,8 @@ final class PolicySnapshotReader {
         || index.payload().publishedAt() > current.payload().publishedAt();
   }
 
-  private RecordSlot indexSlot(RecordPublicKey writer) {
-    return new RecordSlot(
+  private RecordSlotKey indexSlot(RecordPublicKey writer) {
+    return new RecordSlotKey(
         PolicySnapshotIndex.SCOPE,
         RecordType.POLICY_INDEX,
         PolicySnapshotIndex.subject(cluster),
@@ -210,7 +210,8 @@ final class PolicySnapshotReader {
     }
   }
 
-  private boolean tryAdopt(IndexedRecordSet stored, Index index, Predicate<Scope> changed) {
+  private boolean tryAdopt(
+      IndexedRecordSet stored, Index index, Predicate<ReplicationScope> changed) {
     var inUse =
         current != null && current.writer().equals(index.writer())
             ? current.payload().buckets()
@@ -305,7 +306,7 @@ final class PolicySnapshotReader {
     for (int part = 0; part < entry.parts(); part++) {
       var key = new PolicySnapshotBucket(number, part, Bytes.EMPTY);
       var found =
-          stored.records(new RecordSlot(key.scope(), key.type(), key.subject(cluster), writer));
+          stored.records(new RecordSlotKey(key.scope(), key.type(), key.subject(cluster), writer));
       if (!(TrustedPolicyReader.payload(found) instanceof PolicySnapshotBucket payload)) {
         return null;
       }

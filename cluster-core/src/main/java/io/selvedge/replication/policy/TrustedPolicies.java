@@ -6,7 +6,7 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import java.util.Map;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 public record TrustedPolicies(
     @Nullable Snapshot snapshot,
     boolean updating,
-    Map<Subject, NodePods> nodePods,
-    Map<Subject, PodAddresses> podAddresses) {
+    Map<RecordSubjectId, NodePods> nodePods,
+    Map<RecordSubjectId, PodAddresses> podAddresses) {
   public static final TrustedPolicies NONE = new TrustedPolicies(null, false, Map.of(), Map.of());
 
   /**

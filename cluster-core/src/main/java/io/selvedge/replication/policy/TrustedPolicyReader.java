@@ -8,13 +8,13 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -29,13 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TrustedPolicyReader {
   private final PolicySnapshotReader snapshots;
-  private final Set<Subject> changedPods = new HashSet<>();
-  private final Set<Subject> changedAddresses = new HashSet<>();
-  private PersistentSortedMap<Subject, NodePods> nodePods = PersistentSortedMap.empty();
-  private PersistentSortedMap<Subject, PodAddresses> podAddresses = PersistentSortedMap.empty();
+  private final Set<RecordSubjectId> changedPods = new HashSet<>();
+  private final Set<RecordSubjectId> changedAddresses = new HashSet<>();
+  private PersistentSortedMap<RecordSubjectId, NodePods> nodePods = PersistentSortedMap.empty();
+  private PersistentSortedMap<RecordSubjectId, PodAddresses> podAddresses =
+      PersistentSortedMap.empty();
   private List<SignedRecord> saved = List.of();
   private List<RecordPublicKey> authorities = List.of();
-  private @Nullable View view;
+  private @Nullable TrustedFabricView view;
   private @Nullable TrustedPolicies last;
 
   /**
@@ -65,7 +66,7 @@ public final class TrustedPolicyReader {
   public void markChanged(SignedRecord record) {
     var type = record.type();
     boolean byAuthority = authorities.contains(record.writer());
-    if (record.scope() instanceof Scope.OfNode(var node)) {
+    if (record.scope() instanceof ReplicationScope.OfNode(var node)) {
       if (type.equals(RecordType.POD_ADDRESSES)) {
         changedAddresses.add(node);
       } else if (byAuthority) {
@@ -80,7 +81,7 @@ public final class TrustedPolicyReader {
 
   /** Returns the current state, or null if nothing has changed since the last call. */
   @SuppressWarnings("ReferenceEquality") // unchanged values retain their identity
-  public @Nullable TrustedPolicies read(IndexedRecordSet stored, View now) {
+  public @Nullable TrustedPolicies read(IndexedRecordSet stored, TrustedFabricView now) {
     if (now != view) {
       onViewChanged(now);
     }
@@ -106,7 +107,7 @@ public final class TrustedPolicyReader {
     return snapshots.drainUnsaved();
   }
 
-  private void onViewChanged(View now) {
+  private void onViewChanged(TrustedFabricView now) {
     if (view == null) {
       snapshots.restore(saved, now);
       saved = List.of();
@@ -126,7 +127,7 @@ public final class TrustedPolicyReader {
   }
 
   /** Reads the pods of a node. The previous pods stay in effect while a part is missing. */
-  private void readPods(IndexedRecordSet stored, View now, Subject node) {
+  private void readPods(IndexedRecordSet stored, TrustedFabricView now, RecordSubjectId node) {
     if (now.grant(node) == null) {
       nodePods = nodePods.with(node, null);
       return;
@@ -159,7 +160,7 @@ public final class TrustedPolicyReader {
    * Reads the addresses of a node. An entry never moves to another part, so the parts that have
    * arrived are used even if a later part is missing.
    */
-  private void readAddresses(IndexedRecordSet stored, View now, Subject node) {
+  private void readAddresses(IndexedRecordSet stored, TrustedFabricView now, RecordSubjectId node) {
     var grant = now.grant(node);
     var parts =
         grant == null
@@ -177,12 +178,13 @@ public final class TrustedPolicyReader {
 
   /** Returns the stored parts of the addresses that a node has signed with a key, in order. */
   public static List<PodAddresses> addressParts(
-      IndexedRecordSet stored, Subject node, RecordPublicKey key) {
+      IndexedRecordSet stored, RecordSubjectId node, RecordPublicKey key) {
     var parts = new TreeMap<Integer, PodAddresses>();
     int type = RecordType.POD_ADDRESSES.number();
     for (var record :
         stored.matching(
-            new Scope.OfNode(node), entry -> entry.type() == type && entry.writer().equals(key))) {
+            new ReplicationScope.OfNode(node),
+            entry -> entry.type() == type && entry.writer().equals(key))) {
       var slot = stored.entry(record.scope(), record.slotHash());
       if (slot != null
           && !slot.isEquivocation()
@@ -195,9 +197,15 @@ public final class TrustedPolicyReader {
   }
 
   private static @Nullable Payload part(
-      IndexedRecordSet stored, RecordType type, Subject node, int part, RecordPublicKey writer) {
+      IndexedRecordSet stored,
+      RecordType type,
+      RecordSubjectId node,
+      int part,
+      RecordPublicKey writer) {
     var subject = NodePods.subject(node, part);
-    return payload(stored.records(new RecordSlot(new Scope.OfNode(node), type, subject, writer)));
+    return payload(
+        stored.records(
+            new RecordSlotKey(new ReplicationScope.OfNode(node), type, subject, writer)));
   }
 
   /** Returns the payload of a slot, or null if it is empty, malformed or in conflict. */

@@ -5,11 +5,11 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 
 /** The header and decoded payload of a verified record. */
 public record DecodedRecord(RecordHeader header, Payload payload) {
-  public Subject subject() {
+  public RecordSubjectId subject() {
     return header.subject();
   }
 

@@ -4,9 +4,9 @@ package io.selvedge.replication.record;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
 import io.selvedge.wire.GossipMessage;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ public final class Sha256 {
    * Returns the truncated hash of a record's scope, subject, type and writer. Strings are prefixed
    * with their length, so that different field values never produce the same hash input.
    */
-  public static Bytes of(RecordSlot slot) {
+  public static Bytes of(RecordSlotKey slot) {
     var digest = Digests.sha256();
     update(digest, slot.scope().toString());
     update(digest, slot.subject().toString());
@@ -34,7 +34,7 @@ public final class Sha256 {
     return truncated(digest);
   }
 
-  public static Bytes of(RecordType type, Subject subject) {
+  public static Bytes of(RecordType type, RecordSubjectId subject) {
     var digest = Digests.sha256();
     digest.update(ByteBuffer.allocate(4).putInt(type.number()).flip());
     update(digest, subject.toString());

@@ -19,6 +19,6 @@ public interface SignatureVerifier {
    */
   default boolean verify(SignedRecord record) {
     return verify(record.writer(), record.body(), record.signature())
-        && EmbeddedTrustBundleReader.isValidOrAbsent(record, this);
+        && MemberClusterTrustBundleReader.isValidOrAbsent(record, this);
   }
 }

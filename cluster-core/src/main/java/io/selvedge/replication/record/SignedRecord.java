@@ -6,11 +6,11 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
@@ -46,11 +46,11 @@ public final class SignedRecord {
     return header;
   }
 
-  public RecordSlot slot() {
+  public RecordSlotKey slot() {
     return header.slot();
   }
 
-  public Scope scope() {
+  public ReplicationScope scope() {
     return header.scope();
   }
 
@@ -62,7 +62,7 @@ public final class SignedRecord {
     return header.type();
   }
 
-  public Subject subject() {
+  public RecordSubjectId subject() {
     return header.subject();
   }
 

@@ -3,7 +3,7 @@
 package io.selvedge.replication.record;
 
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +19,7 @@ public final class SignedRecordFilters {
    * records have the same version, the first is used.
    */
   public static List<SignedRecord> newest(Collection<SignedRecord> records) {
-    var newest = new TreeMap<RecordSlot, SignedRecord>();
+    var newest = new TreeMap<RecordSlotKey, SignedRecord>();
     var higher = BinaryOperator.maxBy(Comparator.comparing(SignedRecord::version));
     records.forEach(record -> newest.merge(record.slot(), record, higher));
     return List.copyOf(newest.values());

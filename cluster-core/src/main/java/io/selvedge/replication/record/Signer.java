@@ -6,10 +6,10 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 
@@ -29,7 +29,8 @@ public interface Signer {
    * @throws IllegalArgumentException if the record is too large or a value is outside the range
    *     that the wire format supports
    */
-  default SignedRecord sign(Subject subject, Scope scope, RecordVersion version, Payload payload) {
+  default SignedRecord sign(
+      RecordSubjectId subject, ReplicationScope scope, RecordVersion version, Payload payload) {
     return sign(new RecordHeader(payload.type(), subject, key(), scope, version), payload);
   }
 
@@ -54,7 +55,11 @@ public interface Signer {
 
   /** Signs an already encoded payload of any type. */
   default SignedRecord sign(
-      RecordType type, Subject subject, Scope scope, RecordVersion version, Bytes payload) {
+      RecordType type,
+      RecordSubjectId subject,
+      ReplicationScope scope,
+      RecordVersion version,
+      Bytes payload) {
     return sign(new RecordHeader(type, subject, key(), scope, version), payload);
   }
 

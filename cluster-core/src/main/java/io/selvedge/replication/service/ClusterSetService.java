@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.GlobalService.ExportedEndpoint;
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exporters the exporting clusters, oldest export first; never empty
  */
-public record ClusterSetService(List<Exporter> exporters) implements MergedService {
+public record ClusterSetService(List<Exporter> exporters) implements MultiClusterService {
   private static final Comparator<Exporter> PRECEDENCE =
       Comparator.comparing((Exporter each) -> exportOf(each).createdAt() == 0)
           .thenComparingLong(each -> exportOf(each).createdAt())
@@ -163,7 +163,7 @@ public record ClusterSetService(List<Exporter> exporters) implements MergedServi
   }
 
   /** Returns the conflicts, which belong in the condition of every ServiceExport of this name. */
-  public List<ConditionCause> conflicts() {
-    return exporters.size() == 1 ? List.of() : new ExportConflictFinder(this).find();
+  public List<ServiceExportConditionReason> conflicts() {
+    return exporters.size() == 1 ? List.of() : new ServiceExportConflictFinder(this).find();
   }
 }

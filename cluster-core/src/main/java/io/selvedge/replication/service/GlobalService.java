@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exporters all exporting clusters in the order of precedence; never empty
  */
-public record GlobalService(List<Exporter> exporters) implements MergedService {
+public record GlobalService(List<Exporter> exporters) implements MultiClusterService {
   public GlobalService {
     exporters = List.copyOf(exporters);
     if (exporters.isEmpty()) {
@@ -170,7 +170,7 @@ public record GlobalService(List<Exporter> exporters) implements MergedService {
     return ports;
   }
 
-  public List<ConditionCause> conflicts() {
+  public List<ServiceExportConditionReason> conflicts() {
     return Stream.of(
             conflict(
                 "TypeConflict",
@@ -190,7 +190,7 @@ public record GlobalService(List<Exporter> exporters) implements MergedService {
         .toList();
   }
 
-  private static Optional<ConditionCause> conflict(
+  private static Optional<ServiceExportConditionReason> conflict(
       String reason,
       String propertyName,
       List<Exporter> among,
@@ -204,14 +204,14 @@ public record GlobalService(List<Exporter> exporters) implements MergedService {
                 among.stream().filter(each -> !property.apply(each).equals(expected)))
             .toList();
     var differences =
-        Texts.join(
+        TextFormatting.join(
             ", ",
             listed,
             each -> "cluster %s has %s".formatted(each.cluster(), property.apply(each)));
     return listed.size() == 1
         ? Optional.empty()
         : Optional.of(
-            new ConditionCause(
+            new ServiceExportConditionReason(
                 reason,
                 "The %s of Service %s differ: %s. %s."
                     .formatted(propertyName, first.spec().id(), differences, effect)));

@@ -4,14 +4,14 @@ package io.selvedge.replication.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * knows which endpoints it can reach. Creating a snapshot decodes no Service.
  */
 public final class ImportedServices {
-  private final ClusterSetView clusterSet;
+  private final TrustedClusterSetView clusterSet;
 
   /** The name of the own cluster, which {@link #clusterSet} lacks outside a cluster set. */
   private final String self;
@@ -45,7 +45,7 @@ public final class ImportedServices {
       TrustedMemberCluster cluster, TrustedServices services, boolean reachable) {}
 
   /** Creates the snapshot for a cluster as a whole, in which any connector may provide a route. */
-  public ImportedServices(View view, TrustedExports exports) {
+  public ImportedServices(TrustedFabricView view, TrustedServiceExports exports) {
     this(view, exports, connectorsOf(view));
   }
 
@@ -54,7 +54,8 @@ public final class ImportedServices {
    *
    * @param connectors the connectors of the own cluster that the node can use, best first
    */
-  public ImportedServices(View view, TrustedExports exports, List<Subject> connectors) {
+  public ImportedServices(
+      TrustedFabricView view, TrustedServiceExports exports, List<RecordSubjectId> connectors) {
     this.clusterSet = view.clusterSet();
     this.self =
         clusterSet.self().isEmpty() && !view.grants().isEmpty()
@@ -91,7 +92,7 @@ public final class ImportedServices {
     }
   }
 
-  private static List<Subject> connectorsOf(View view) {
+  private static List<RecordSubjectId> connectorsOf(TrustedFabricView view) {
     var settings = view.fabricSettings();
     return settings == null ? List.of() : List.copyOf(settings.connectors().keySet());
   }
@@ -180,7 +181,7 @@ public final class ImportedServices {
     var own = clusterSet.own();
     return own == null
         ? null
-        : ExportLimitCheck.violation(local.withPods(List.of()), own.admission());
+        : ServiceExportLimitCheck.violation(local.withPods(List.of()), own.admission());
   }
 
   private List<GlobalService.Exporter> exporters(
@@ -210,7 +211,7 @@ public final class ImportedServices {
           || there == null
           || own == null
           || !isPublished.test(exported.spec())
-          || exported.spec().ports().size() > ExportLimitCheck.MAX_PORTS) {
+          || exported.spec().ports().size() > ServiceExportLimitCheck.MAX_PORTS) {
         return;
       }
       var shared =
@@ -245,7 +246,7 @@ public final class ImportedServices {
     boolean sameOwn =
         Objects.equals(clusterSet.own(), before.clusterSet.own())
             && clusterSet.host().equals(before.clusterSet.host());
-    for (var cluster : Immutable.union(sources.keySet(), before.sources.keySet())) {
+    for (var cluster : ImmutableCopies.union(sources.keySet(), before.sources.keySet())) {
       var now = sources.get(cluster);
       var then = before.sources.get(cluster);
       if (sameOwn

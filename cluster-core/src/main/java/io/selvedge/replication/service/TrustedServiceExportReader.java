@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.service;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,30 +30,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the trusted exports from the stored records, skipping records that violate the {@link
- * ExportLimitCheck}. It reads only changed records, and all exports of a cluster whose limits or
- * connectors have changed. It omits the Services of a remote cluster that exceed {@link
- * ExportLimitCheck#MAX_BACKENDS}. Endpoints get the addresses that work in this cluster. Not
+ * ServiceExportLimitCheck}. It reads only changed records, and all exports of a cluster whose
+ * limits or connectors have changed. It omits the Services of a remote cluster that exceed {@link
+ * ServiceExportLimitCheck#MAX_BACKENDS}. Endpoints get the addresses that work in this cluster. Not
  * thread-safe.
  */
 public final class TrustedServiceExportReader {
-  private final Set<RecordSlot> changed = new HashSet<>();
+  private final Set<RecordSlotKey> changed = new HashSet<>();
   private final Map<String, ValidationInputs> limits = new HashMap<>();
-  private ClusterSetView clusterSet = ClusterSetView.NONE;
+  private TrustedClusterSetView clusterSet = TrustedClusterSetView.NONE;
 
   /**
    * All valid exports. Services over the budget remain encoded here, because they may fit later.
    */
-  private TrustedExports exports = TrustedExports.NONE;
+  private TrustedServiceExports exports = TrustedServiceExports.NONE;
 
-  private TrustedExports withinBudget = TrustedExports.NONE;
+  private TrustedServiceExports withinBudget = TrustedServiceExports.NONE;
 
   /** The inputs that determine which exports of a cluster are valid. */
   private record ValidationInputs(
       SortedSet<Cidr> podCidrs,
-      AddressTranslation translation,
+      ClusterCidrTranslation translation,
       SortedSet<String> namespaces,
       Map<String, RecordPublicKey> writers) {
-    static ValidationInputs of(TrustedMemberCluster cluster, AddressTranslation translation) {
+    static ValidationInputs of(TrustedMemberCluster cluster, ClusterCidrTranslation translation) {
       var writers = new TreeMap<String, RecordPublicKey>();
       cluster.connectors().forEach(each -> writers.put(each.name(), each.recordKey()));
       return new ValidationInputs(
@@ -66,7 +66,7 @@ public final class TrustedServiceExportReader {
 
   /** Marks a record as changed after it was stored or removed. Ignores all but exports. */
   public void markChanged(SignedRecord record) {
-    if (record.scope() instanceof Scope.OfExports(var cluster)
+    if (record.scope() instanceof ReplicationScope.OfExports(var cluster)
         && limits.containsKey(cluster)
         && record.type().equals(RecordType.EXPORTED_SERVICE)) {
       changed.add(record.slot());
@@ -75,10 +75,10 @@ public final class TrustedServiceExportReader {
 
   /**
    * Returns the current trusted exports, or null if nothing has changed since the last call. Before
-   * the first call, the exports are {@link TrustedExports#NONE}.
+   * the first call, the exports are {@link TrustedServiceExports#NONE}.
    */
   @SuppressWarnings("ReferenceEquality") // each object is replaced only when it changes
-  public @Nullable TrustedExports read(IndexedRecordSet stored, ClusterSetView now) {
+  public @Nullable TrustedServiceExports read(IndexedRecordSet stored, TrustedClusterSetView now) {
     if (now == clusterSet && changed.isEmpty()) {
       return null;
     }
@@ -88,13 +88,14 @@ public final class TrustedServiceExportReader {
       updateLimits(stored);
     }
     changed.stream()
-        .collect(Collectors.groupingBy(slot -> ((Scope.OfExports) slot.scope()).cluster()))
+        .collect(
+            Collectors.groupingBy(slot -> ((ReplicationScope.OfExports) slot.scope()).cluster()))
         .forEach((cluster, slots) -> apply(cluster, slots, stored));
     changed.clear();
     if (exports == before) {
       return null;
     }
-    Immutable.union(before.copies().keySet(), exports.copies().keySet()).stream()
+    ImmutableCopies.union(before.copies().keySet(), exports.copies().keySet()).stream()
         .filter(cluster -> exports.of(cluster) != before.of(cluster))
         .forEach(this::applyBudget);
     return withinBudget;
@@ -107,7 +108,7 @@ public final class TrustedServiceExportReader {
   private void applyBudget(String cluster) {
     withinBudget = withinBudget.without(cluster);
     long budget =
-        cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ExportLimitCheck.MAX_BACKENDS;
+        cluster.equals(clusterSet.self()) ? Long.MAX_VALUE : ServiceExportLimitCheck.MAX_BACKENDS;
     var omitted = new TreeSet<String>();
     exports
         .of(cluster)
@@ -125,7 +126,7 @@ public final class TrustedServiceExportReader {
                       + " Services, ports or endpoints from %s")
                   .formatted(
                       cluster,
-                      ExportLimitCheck.MAX_BACKENDS,
+                      ServiceExportLimitCheck.MAX_BACKENDS,
                       omitted.size(),
                       omitted.first(),
                       cluster));
@@ -133,18 +134,18 @@ public final class TrustedServiceExportReader {
   }
 
   private void updateLimits(IndexedRecordSet stored) {
-    for (var name : Immutable.union(limits.keySet(), clusterSet.clusters().keySet())) {
+    for (var name : ImmutableCopies.union(limits.keySet(), clusterSet.clusters().keySet())) {
       var cluster = clusterSet.clusters().get(name);
       var current = cluster == null ? null : ValidationInputs.of(cluster, clusterSet.translation());
       if (!Objects.equals(current, limits.get(name))) {
         limits.compute(name, (_, _) -> current);
         exports = exports.of(name).isEmpty() ? exports : exports.without(name);
-        stored.records(new Scope.OfExports(name)).forEach(this::markChanged);
+        stored.records(new ReplicationScope.OfExports(name)).forEach(this::markChanged);
       }
     }
   }
 
-  private void apply(String cluster, List<RecordSlot> slots, IndexedRecordSet stored) {
+  private void apply(String cluster, List<RecordSlotKey> slots, IndexedRecordSet stored) {
     var current = limits.get(cluster);
     if (current == null) {
       return;
@@ -166,7 +167,8 @@ public final class TrustedServiceExportReader {
   }
 
   /** Applies the records of one slot. Two records with the same version are both skipped. */
-  private void apply(RecordSlot slot, List<SignedRecord> records, TrustedServices.Builder change) {
+  private void apply(
+      RecordSlotKey slot, List<SignedRecord> records, TrustedServices.Builder change) {
     var part = ExportedService.partOf(slot.subject());
     var record = records.size() == 1 ? records.getFirst().decode().orElse(null) : null;
     if (part == null) {
@@ -174,7 +176,7 @@ public final class TrustedServiceExportReader {
     }
     if (record != null
         && record.payload() instanceof ExportedService(var spec)
-        && ExportLimitCheck.violation(record, clusterSet) == null) {
+        && ServiceExportLimitCheck.violation(record, clusterSet) == null) {
       // A hostile writer can set fields that an export must not have.
       var isTombstone = spec.equals(ServiceSpec.tombstone(spec.namespace(), spec.name()));
       change.put(

@@ -3,13 +3,13 @@
 package io.selvedge.replication.service;
 
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedAuthorities;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class TrustedServiceReader {
   private static final RecordVersion NONE = new RecordVersion(0, 0);
 
-  private final Set<Subject> changed = new HashSet<>();
+  private final Set<RecordSubjectId> changed = new HashSet<>();
   private TrustedServices services = TrustedServices.NONE;
   private @Nullable List<RecordPublicKey> writers;
 
@@ -48,7 +48,8 @@ public final class TrustedServiceReader {
     }
     var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
     if (rebuild) {
-      Scope.OfService.SHARDS.forEach(shard -> apply(stored.records(shard), authorities, change));
+      ReplicationScope.OfService.SHARDS.forEach(
+          shard -> apply(stored.records(shard), authorities, change));
     } else {
       changed.forEach(subject -> apply(subject, stored, authorities, change));
     }
@@ -59,7 +60,7 @@ public final class TrustedServiceReader {
   }
 
   private static void apply(
-      Subject subject,
+      RecordSubjectId subject,
       IndexedRecordSet stored,
       List<RecordPublicKey> authorities,
       TrustedServices.Builder change) {
@@ -69,8 +70,11 @@ public final class TrustedServiceReader {
       for (var writer : authorities) {
         candidates.addAll(
             stored.records(
-                new RecordSlot(
-                    Scope.OfService.of(part), RecordType.SERVICE_SPEC, subject, writer)));
+                new RecordSlotKey(
+                    ReplicationScope.OfService.of(part),
+                    RecordType.SERVICE_SPEC,
+                    subject,
+                    writer)));
       }
       apply(candidates, authorities, change.put(part, null, NONE));
     }
@@ -94,7 +98,7 @@ public final class TrustedServiceReader {
         var part = ServiceRecordSplitter.of(record.subject());
         if (slot.size() == 1
             && part != null
-            && record.scope().equals(Scope.OfService.of(part))
+            && record.scope().equals(ReplicationScope.OfService.of(part))
             && record.decodePayload() instanceof ServiceSpec spec
             && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
           change.put(part, spec, record.version());

@@ -4,12 +4,12 @@ package io.selvedge.replication.service;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.nio.charset.StandardCharsets;
@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TrustedServices {
   public static final TrustedServices NONE =
-      new TrustedServices(Collections.nCopies(Scope.OfService.SHARDS.size(), List.of()), 0);
+      new TrustedServices(
+          Collections.nCopies(ReplicationScope.OfService.SHARDS.size(), List.of()), 0);
 
   private static final long ANY_NODE = -1;
 
@@ -102,7 +103,7 @@ public final class TrustedServices {
       return containsBytes(address.bytes().toArray());
     }
 
-    boolean mayMention(Collection<Subject> candidates) {
+    boolean mayMention(Collection<RecordSubjectId> candidates) {
       return nodes == ANY_NODE
           || candidates.stream()
               .anyMatch(node -> containsBytes(node.toString().getBytes(StandardCharsets.UTF_8)));
@@ -137,7 +138,8 @@ public final class TrustedServices {
     public Builder put(String part, @Nullable ServiceSpec spec, RecordVersion version) {
       var shard =
           changed.computeIfAbsent(
-              Scope.OfService.shard(part), number -> new ArrayList<>(shards.get(number)));
+              ReplicationScope.OfService.shard(part),
+              number -> new ArrayList<>(shards.get(number)));
       int at = lowerBound(shard, part);
       if (at < shard.size() && shard.get(at).name().equals(part)) {
         shard.remove(at);
@@ -187,7 +189,7 @@ public final class TrustedServices {
    * first part has not arrived yet.
    */
   public @Nullable TrustedService get(String service) {
-    var shard = shards.get(Scope.OfService.shard(service));
+    var shard = shards.get(ReplicationScope.OfService.shard(service));
     int at = lowerBound(shard, service);
     if (at == shard.size() || !shard.get(at).name().equals(service) || !shard.get(at).isFirst()) {
       return null;
@@ -229,7 +231,7 @@ public final class TrustedServices {
 
   /** Returns one part of a service, or null if there is no part with that name. */
   public @Nullable ServiceSpec part(String name) {
-    var shard = shards.get(Scope.OfService.shard(name));
+    var shard = shards.get(ReplicationScope.OfService.shard(name));
     int at = lowerBound(shard, name);
     return at < shard.size() && shard.get(at).name().equals(name) ? shard.get(at).spec() : null;
   }
@@ -306,7 +308,7 @@ public final class TrustedServices {
   /**
    * Returns the services that have a pod on one of the given nodes. May include false positives.
    */
-  public Set<String> candidatesOn(Collection<Subject> nodes) {
+  public Set<String> candidatesOn(Collection<RecordSubjectId> nodes) {
     long bits = bits(nodes);
     var names = new HashSet<String>();
     for (var shard : bits == 0 ? List.<List<Part>>of() : shards) {
@@ -388,7 +390,7 @@ public final class TrustedServices {
     return at < 0 ? -at - 1 : at;
   }
 
-  private static long bits(Collection<Subject> nodes) {
+  private static long bits(Collection<RecordSubjectId> nodes) {
     long bits = 0;
     for (var node : nodes) {
       bits |= 1L << (node.uid().hashCode() & (Long.SIZE - 1));

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.record.EmbeddedTrustBundleReader;
+import io.selvedge.replication.record.MemberClusterTrustBundleReader;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterSetRecordAccessRules {
   /** The rules of a node that has no membership record. They accept and delete nothing. */
   static final ClusterSetRecordAccessRules NONE =
-      new ClusterSetRecordAccessRules(ClusterSetView.NONE, null, null, Map.of(), Map.of());
+      new ClusterSetRecordAccessRules(TrustedClusterSetView.NONE, null, null, Map.of(), Map.of());
 
-  private final ClusterSetView clusterSet;
+  private final TrustedClusterSetView clusterSet;
   private final @Nullable TrustedAuthorities local;
   private final @Nullable LocalCluster owner;
   private final Map<String, ClusterSetAdmission> admissions;
@@ -51,7 +51,8 @@ public final class ClusterSetRecordAccessRules {
   private final Map<String, List<String>> localCommunities = new HashMap<>();
 
   /** The name of this node's cluster, its membership, which may have ended, and its limits. */
-  record LocalCluster(String cluster, ClusterSetMembership membership, RemoteCidrLimits limits) {}
+  record LocalCluster(
+      String cluster, ClusterSetMembership membership, AllowedRemoteClusterCidrs limits) {}
 
   /**
    * Creates the rules.
@@ -60,7 +61,7 @@ public final class ClusterSetRecordAccessRules {
    * @param authorities the authorities of the host and of each admitted cluster
    */
   ClusterSetRecordAccessRules(
-      ClusterSetView clusterSet,
+      TrustedClusterSetView clusterSet,
       @Nullable TrustedAuthorities local,
       @Nullable LocalCluster owner,
       Map<String, ClusterSetAdmission> admissions,
@@ -82,7 +83,7 @@ public final class ClusterSetRecordAccessRules {
     });
   }
 
-  public ClusterSetView clusterSet() {
+  public TrustedClusterSetView clusterSet() {
     return clusterSet;
   }
 
@@ -93,7 +94,8 @@ public final class ClusterSetRecordAccessRules {
 
   /**
    * Returns the exposed prefixes of this cluster's translated pod CIDRs, without those that its
-   * {@link RemoteCidrLimits} do not permit. The host chooses them, so a node may block only these.
+   * {@link AllowedRemoteClusterCidrs} do not permit. The host chooses them, so a node may block
+   * only these.
    */
   public SortedSet<Cidr> exposedCidrs() {
     var exposed = new TreeSet<>(clusterSet.translation().own().values());
@@ -122,11 +124,11 @@ public final class ClusterSetRecordAccessRules {
   }
 
   /** Returns whether the connectors of a cluster may read a scope. */
-  public boolean clusterMayRead(String reader, Scope scope) {
+  public boolean clusterMayRead(String reader, ReplicationScope scope) {
     return switch (scope) {
-      case Scope.ClusterSet _ -> clusterSet.isMember();
-      case Scope.OfMemberCluster(var name) -> isHost(name) || mayKnow(reader, name);
-      case Scope.OfExports(var name) -> mayKnow(reader, name);
+      case ReplicationScope.ClusterSet _ -> clusterSet.isMember();
+      case ReplicationScope.OfMemberCluster(var name) -> isHost(name) || mayKnow(reader, name);
+      case ReplicationScope.OfExports(var name) -> mayKnow(reader, name);
       default -> false;
     };
   }
@@ -144,24 +146,24 @@ public final class ClusterSetRecordAccessRules {
   }
 
   /** Returns whether the nodes of this cluster store the records of a scope that spans clusters. */
-  public boolean isReplicated(Scope scope) {
+  public boolean isReplicated(ReplicationScope scope) {
     return isOwnProfile(scope) || clusterMayRead(clusterSet.self(), scope);
   }
 
-  private boolean isOwnProfile(Scope scope) {
+  private boolean isOwnProfile(ReplicationScope scope) {
     return owner != null
-        && scope instanceof Scope.OfMemberCluster(var name)
+        && scope instanceof ReplicationScope.OfMemberCluster(var name)
         && name.equals(owner.cluster());
   }
 
   /** Returns whether an edge with the given grant may read a scope that spans clusters. */
-  boolean edgeMayRead(Payload.NodeGrant edge, Scope scope) {
+  boolean edgeMayRead(Payload.NodeGrant edge, ReplicationScope scope) {
     return clusterSet.isMember()
         && switch (scope) {
-          case Scope.ClusterSet _ -> true;
-          case Scope.OfMemberCluster(var name) ->
+          case ReplicationScope.ClusterSet _ -> true;
+          case ReplicationScope.OfMemberCluster(var name) ->
               isHost(name) || isOwnProfile(scope) || sharesCommunity(edge, name);
-          case Scope.OfExports(var name) -> sharesCommunity(edge, name);
+          case ReplicationScope.OfExports(var name) -> sharesCommunity(edge, name);
           default -> false;
         };
   }
@@ -175,20 +177,20 @@ public final class ClusterSetRecordAccessRules {
    * Returns the scopes to subscribe to, among those that match a filter. The exports of a cluster
    * are included only once its profile has arrived, because they would be rejected until then.
    */
-  public List<Scope> subscriptions(Predicate<Scope> mayRead) {
+  public List<ReplicationScope> subscriptions(Predicate<ReplicationScope> mayRead) {
     if (!clusterSet.isMember()) {
       return List.of();
     }
     var scopes =
-        new ArrayList<Scope>(
+        new ArrayList<ReplicationScope>(
             List.of(
-                new Scope.ClusterSet(),
-                new Scope.OfMemberCluster(clusterSet.host()),
-                new Scope.OfMemberCluster(clusterSet.self())));
-    admissions.keySet().forEach(name -> scopes.add(new Scope.OfMemberCluster(name)));
+                new ReplicationScope.ClusterSet(),
+                new ReplicationScope.OfMemberCluster(clusterSet.host()),
+                new ReplicationScope.OfMemberCluster(clusterSet.self())));
+    admissions.keySet().forEach(name -> scopes.add(new ReplicationScope.OfMemberCluster(name)));
     clusterSet.clusters().values().stream()
         .filter(cluster -> cluster.profile() != null)
-        .forEach(cluster -> scopes.add(new Scope.OfExports(cluster.name())));
+        .forEach(cluster -> scopes.add(new ReplicationScope.OfExports(cluster.name())));
     return scopes.stream().filter(mayRead).toList();
   }
 
@@ -206,11 +208,11 @@ public final class ClusterSetRecordAccessRules {
     }
     return switch (record.payload()) {
       case ClusterSetAdmission admission ->
-          header.scope() instanceof Scope.ClusterSet
+          header.scope() instanceof ReplicationScope.ClusterSet
               && header.subject().equals(ClusterSetAdmission.subject(cluster, admission.name()))
               && isAuthority(cluster, header.writer());
       case MemberClusterProfile profile ->
-          header.scope() instanceof Scope.OfMemberCluster
+          header.scope() instanceof ReplicationScope.OfMemberCluster
               && header.subject().equals(MemberClusterProfile.subject(cluster))
               && (isOwnProfile(header.scope())
                   ? isAuthority(cluster, header.writer())
@@ -221,8 +223,8 @@ public final class ClusterSetRecordAccessRules {
     };
   }
 
-  private String signingCluster(Scope scope) {
-    return scope instanceof Scope.OfMemberCluster(var name) ? name : clusterSet.host();
+  private String signingCluster(ReplicationScope scope) {
+    return scope instanceof ReplicationScope.OfMemberCluster(var name) ? name : clusterSet.host();
   }
 
   private boolean isAuthority(String cluster, RecordPublicKey key) {
@@ -243,9 +245,9 @@ public final class ClusterSetRecordAccessRules {
     var profiles = new ArrayList<>(stored);
     profiles.removeIf(each -> each.header().slot().equals(record.header().slot()));
     profiles.add(record);
-    var trust = ClusterSetReader.trustOf(profiles, known.root());
+    var trust = ClusterSetTrustChainReader.trustOf(profiles, known.root());
     return trust.isActiveAuthority(record.writer())
-        && EmbeddedTrustBundleReader.of(profile).stream()
+        && MemberClusterTrustBundleReader.of(profile).stream()
             .flatMap(each -> RevokedKeyExtractor.decode(each).stream())
             .allMatch(each ->
                 !(each.payload() instanceof Payload.Revocation revocation)
@@ -269,7 +271,7 @@ public final class ClusterSetRecordAccessRules {
    * could be fetched again depend on them. The cluster's own profile is never deleted here, because
    * the version of its next profile is derived from it.
    */
-  public boolean isGarbage(Scope scope, RecordPublicKey writer) {
+  public boolean isGarbage(ReplicationScope scope, RecordPublicKey writer) {
     if (owner == null || isOwnProfile(scope)) {
       return false;
     }
@@ -280,7 +282,7 @@ public final class ClusterSetRecordAccessRules {
     if (isHost(cluster)) {
       var trust = authorities.get(cluster);
       boolean hasProfile = trust != null && trust.activeAuthorities().size() > 1;
-      return (hasProfile || scope instanceof Scope.OfMemberCluster)
+      return (hasProfile || scope instanceof ReplicationScope.OfMemberCluster)
           && !isAuthority(cluster, writer);
     }
     return admissions.containsKey(cluster)

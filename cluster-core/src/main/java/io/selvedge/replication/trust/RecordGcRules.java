@@ -4,7 +4,7 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
@@ -21,30 +21,31 @@ import java.util.Collection;
  */
 public final class RecordGcRules {
   private final TrustedAuthorities trust;
-  private final LiveRecordRosters rosters;
+  private final LiveRecordListsByWriter rosters;
   private final boolean nodeRemoved;
 
-  private RecordGcRules(TrustedAuthorities trust, LiveRecordRosters rosters, boolean nodeRemoved) {
+  private RecordGcRules(
+      TrustedAuthorities trust, LiveRecordListsByWriter rosters, boolean nodeRemoved) {
     this.trust = trust;
     this.rosters = rosters;
     this.nodeRemoved = nodeRemoved;
   }
 
   static RecordGcRules forScope(
-      Scope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
-    var rosters = LiveRecordRosters.of(records);
+      ReplicationScope scope, Collection<DecodedRecord> records, TrustedAuthorities trust) {
+    var rosters = LiveRecordListsByWriter.of(records);
     boolean nodeRemoved =
-        scope instanceof Scope.OfNode(var node)
+        scope instanceof ReplicationScope.OfNode(var node)
             && rosters.lookUp(RecordType.NODE_GRANT, node, trust::isActiveAuthority)
-                == LiveRecordRosters.LookupResult.NO
+                == LiveRecordListsByWriter.LookupResult.NO
             && records.stream().noneMatch(each -> isLiveGrant(each, rosters, trust));
     return new RecordGcRules(trust, rosters, nodeRemoved);
   }
 
   private static boolean isLiveGrant(
-      DecodedRecord record, LiveRecordRosters rosters, TrustedAuthorities trust) {
+      DecodedRecord record, LiveRecordListsByWriter rosters, TrustedAuthorities trust) {
     return record.payload() instanceof NodeGrant
-        && record.header().scope().equals(new Scope.OfNode(record.subject()))
+        && record.header().scope().equals(new ReplicationScope.OfNode(record.subject()))
         && trust.isActiveAuthority(record.writer())
         && !rosters.isDeleted(record.header());
   }

@@ -4,8 +4,8 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Optional;
@@ -43,7 +43,7 @@ public final class RevokedKeyExtractor {
     return keys;
   }
 
-  private static Optional<RecordPublicKey> keyInSubject(Subject subject) {
+  private static Optional<RecordPublicKey> keyInSubject(RecordSubjectId subject) {
     if (!subject.uid().startsWith(PREFIX)) {
       return Optional.empty();
     }

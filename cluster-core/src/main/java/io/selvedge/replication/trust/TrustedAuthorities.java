@@ -12,7 +12,7 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.Collections;
 import java.util.Comparator;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * listed, so that the revocations that it issued stay valid.
  */
 public final class TrustedAuthorities {
-  private static final Scope FABRIC = new Scope.Fabric();
+  private static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
 
   /** Orders records from newest to oldest version. */
   private static final Comparator<DecodedRecord> NEWEST_FIRST =
@@ -50,7 +50,8 @@ public final class TrustedAuthorities {
     this.root = root;
   }
 
-  static TrustedAuthorities of(RecordPublicKey root, Map<Scope, List<DecodedRecord>> stored) {
+  static TrustedAuthorities of(
+      RecordPublicKey root, Map<ReplicationScope, List<DecodedRecord>> stored) {
     var trust = new TrustedAuthorities(root);
     var fabric = stored.getOrDefault(FABRIC, List.of());
     fabric.stream()
@@ -80,11 +81,11 @@ public final class TrustedAuthorities {
       case FabricSettings _ -> scope.equals(FABRIC);
       case ClusterSetMembership _ -> scope.equals(FABRIC);
       case MemberClusterProfile _ ->
-          scope.equals(new Scope.OfMemberCluster(subject.cluster()))
+          scope.equals(new ReplicationScope.OfMemberCluster(subject.cluster()))
               && subject.equals(MemberClusterProfile.subject(subject.cluster()));
-      case Community community -> scope.equals(new Scope.OfCommunity(community.name()));
+      case Community community -> scope.equals(new ReplicationScope.OfCommunity(community.name()));
       case NodeGrant grant ->
-          scope.equals(new Scope.OfNode(subject))
+          scope.equals(new ReplicationScope.OfNode(subject))
               && !revoked.contains(grant.recordKey())
               && !isAuthority(grant.recordKey());
       default -> false;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordPublicKey;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * An admitted cluster, with the parts of its profile that its admission permits.
  *
  * @param admission the admission, whose pod CIDRs have the form that works in this node's cluster.
- *     The same applies to the profile. See {@link AddressTranslation}.
+ *     The same applies to the profile. See {@link ClusterCidrTranslation}.
  * @param published the admission as the host signed it, with the pod CIDRs in the exposed form.
  *     Records that span clusters are checked against it.
  * @param profile null if this node does not replicate the profile or has not received it yet

@@ -5,12 +5,12 @@ package io.selvedge.node.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Backoff;
-import io.selvedge.node.core.NodeEffect.Reconcile;
-import io.selvedge.node.core.NodeEffect.ReconcileKind;
+import io.selvedge.node.core.NodeAgentEffect.Reconcile;
+import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
  */
 class ReconcileSchedulerTest {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
-  private final List<NodeEffect> effects = new ArrayList<>();
+  private final List<NodeAgentEffect> effects = new ArrayList<>();
   private final ReconcileScheduler scheduler =
       new ReconcileScheduler(INTERVAL, Backoff.between(INTERVAL, INTERVAL), effects::add);
-  private final Plan red = plan("red");
-  private final Plan blue = plan("blue");
+  private final NodeNetworkPlan red = plan("red");
+  private final NodeNetworkPlan blue = plan("blue");
 
-  private static Plan plan(String community) {
+  private static NodeNetworkPlan plan(String community) {
     var edges =
         List.of(new NodeShape(1, "a", Attachment.NATED), new NodeShape(2, "b", Attachment.PUBLIC));
     return Fabrics.plan(1, Fabrics.view(Fabrics.of(edges, Map.of(community, Set.of(1, 2)))));
@@ -68,7 +68,7 @@ class ReconcileSchedulerTest {
     scheduler.onApplied(red);
     scheduler.onApplied(blue);
 
-    assertThat(effects).containsOnlyOnce(new NodeEffect.ScheduleResync(INTERVAL));
+    assertThat(effects).containsOnlyOnce(new NodeAgentEffect.ScheduleResync(INTERVAL));
   }
 
   @Test

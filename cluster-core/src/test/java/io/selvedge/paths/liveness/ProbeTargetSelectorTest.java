@@ -10,7 +10,7 @@ import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,7 @@ class ProbeTargetSelectorTest {
   }
 
   /** Returns the plan of a node. Node 1 is behind NAT, so it is the initiator. */
-  private static Plan plan(int self) {
+  private static NodeNetworkPlan plan(int self) {
     return Fabrics.plan(
         self,
         Fabrics.view(

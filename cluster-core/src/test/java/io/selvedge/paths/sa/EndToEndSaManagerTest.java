@@ -4,14 +4,14 @@ package io.selvedge.paths.sa;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.sa.EndToEndSaManager.Path;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class EndToEndSaManagerTest {
   private static final Path RELAYED = new Path("cloud", true);
 
-  private final PeerPlan tunnel =
+  private final PeerTunnelPlan tunnel =
       Fabrics.plan(
               1,
               Fabrics.view(
@@ -33,7 +33,7 @@ class EndToEndSaManagerTest {
                           new NodeShape(2, "b", Attachment.ANNOTATED)),
                       Map.of("line", List.of(1, 2)))))
           .tunnels()
-          .filter(each -> each.daemon() == PeerPlan.IkeDaemon.END_TO_END)
+          .filter(each -> each.daemon() == PeerTunnelPlan.IkeDaemon.END_TO_END)
           .findFirst()
           .orElseThrow();
   private final Path direct = new Path(tunnel.name(), true);
@@ -97,7 +97,7 @@ class EndToEndSaManagerTest {
   private List<String> run(int seconds, Path path, LongFunction<List<IkeSa>> sas) {
     var all = new ArrayList<String>();
     for (long end = second + seconds; second < end; second++) {
-      var actions = new ArrayList<PathAction>();
+      var actions = new ArrayList<IkeDaemonAction>();
       manager.step(
           tunnel,
           new IkeSaAndRouteSnapshot(Map.of(tunnel.daemon(), sas.apply(second)), List.of()),

@@ -7,8 +7,8 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.paths.PathAction;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.RemoteClusterPathPlan.Tunnel;
@@ -53,7 +53,7 @@ class RemoteClusterSaManagerTest {
 
   /** Runs one step per second until a step has actions, and returns them with their time. */
   private List<String> next(LongFunction<List<IkeSa>> sas) {
-    var actions = new ArrayList<PathAction>();
+    var actions = new ArrayList<IkeDaemonAction>();
     for (long end = second + 60; actions.isEmpty() && second < end; second++) {
       manager.step(tunnel, sas.apply(second), healthy, second * 1_000, actions);
     }
@@ -62,12 +62,12 @@ class RemoteClusterSaManagerTest {
             (second - 1)
                 + "s "
                 + switch (action) {
-                  case PathAction.Initiate each ->
+                  case IkeDaemonAction.Initiate each ->
                       "initiate " + each.connection().remoteAddresses().getFirst();
-                  case PathAction.Terminate each -> "terminate " + each.saId();
-                  case PathAction.Reauthenticate each -> "reauthenticate " + each.saId();
-                  case PathAction.Rekey each -> "rekey " + each.childId();
-                  case PathAction.AddTransitSa _ -> "widen";
+                  case IkeDaemonAction.Terminate each -> "terminate " + each.saId();
+                  case IkeDaemonAction.Reauthenticate each -> "reauthenticate " + each.saId();
+                  case IkeDaemonAction.Rekey each -> "rekey " + each.childId();
+                  case IkeDaemonAction.AddTransitSa _ -> "widen";
                 })
         .toList();
   }

@@ -6,9 +6,9 @@ import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ActiveConnectors;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ConnectorFailureDetector;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.ConnectorSaManager;
@@ -16,8 +16,8 @@ import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.testkit.TestRunSettings;
 import java.time.Duration;
@@ -90,7 +90,7 @@ class ConnectorFailoverTest {
     assertThat(edge.done()).as("the connector may only be further away").isEmpty();
     run(edge, FakeEdge.STEP, other, other);
 
-    assertThat(edge.done()).singleElement().isInstanceOf(PathAction.Terminate.class);
+    assertThat(edge.done()).singleElement().isInstanceOf(IkeDaemonAction.Terminate.class);
     assertThat(edge.activeConnector()).isNotIn(edge.preferred(), "none");
     assertThat(edge.published())
         .singleElement()
@@ -110,8 +110,8 @@ class ConnectorFailoverTest {
     forward(edge, 600_000, other.and(_ -> count.incrementAndGet() % 3 != 0));
     assertThat(edge.done())
         .as("although the other connector loses some probes")
-        .noneMatch(PathAction.AddTransitSa.class::isInstance)
-        .filteredOn(PathAction.Terminate.class::isInstance)
+        .noneMatch(IkeDaemonAction.AddTransitSa.class::isInstance)
+        .filteredOn(IkeDaemonAction.Terminate.class::isInstance)
         .hasSize(1);
 
     forward(edge, 6_000, ALL);
@@ -127,8 +127,8 @@ class ConnectorFailoverTest {
     forward(edge, 60_000, other);
 
     assertThat(edge.done())
-        .anyMatch(PathAction.Initiate.class::isInstance)
-        .noneMatch(PathAction.AddTransitSa.class::isInstance);
+        .anyMatch(IkeDaemonAction.Initiate.class::isInstance)
+        .noneMatch(IkeDaemonAction.AddTransitSa.class::isInstance);
   }
 
   @Test
@@ -161,7 +161,7 @@ class ConnectorFailoverTest {
 
     forward(edge, 120_000, other.or(_ -> random.nextInt(10) == 0));
 
-    assertThat(edge.done()).noneMatch(PathAction.AddTransitSa.class::isInstance);
+    assertThat(edge.done()).noneMatch(IkeDaemonAction.AddTransitSa.class::isInstance);
   }
 
   @Test
@@ -314,7 +314,7 @@ class ConnectorFailoverTest {
       assertThat(
               edges.stream()
                   .flatMap(edge -> edge.done().stream())
-                  .filter(PathAction.AddTransitSa.class::isInstance))
+                  .filter(IkeDaemonAction.AddTransitSa.class::isInstance))
           .hasSizeLessThanOrEqualTo(EDGES / 10);
     }
     assertThat(edges).allMatch(edge -> edge.activeConnector().equals(edge.preferred()));
@@ -335,25 +335,26 @@ class ConnectorFailoverTest {
     LongFunction<IkeSaAndRouteSnapshot> observe =
         packets -> observe(active, fromEdge(active, 1, packets, true));
 
-    var logic = new PathSelector(new ProbeReplyLog());
+    var logic = new TunnelPathSelector(new ProbeReplyLog());
 
     logic.step(active, observe.apply(1), 0);
     assertThat(logic.step(failedOver, observe.apply(2), 3_000).actions())
         .as("the record may be older than the tunnel")
-        .noneMatch(PathAction.Terminate.class::isInstance);
+        .noneMatch(IkeDaemonAction.Terminate.class::isInstance);
     logic.step(active, observe.apply(3), ConnectorSaManager.RECORD_DELAY_MILLIS);
     assertThat(
             logic
                 .step(failedOver, observe.apply(4), ConnectorSaManager.RECORD_DELAY_MILLIS + 1)
                 .actions())
-        .anyMatch(PathAction.Terminate.class::isInstance);
+        .anyMatch(IkeDaemonAction.Terminate.class::isInstance);
 
-    assertThat(failedOver.resources(IpResource.Route.class))
+    assertThat(failedOver.resources(KernelIpResource.Route.class))
         .filteredOn(route -> route.to().equals(Fabrics.pods(1)))
-        .extracting(IpResource.Route::encapsulation)
+        .extracting(KernelIpResource.Route::encapsulation)
         .containsExactly(
-            new IpResource.Encapsulation(Fabrics.fabricAddress(0), Fabrics.fabricAddress(SECOND)));
-    assertThat(active.resources(IpResource.Route.class))
+            new KernelIpResource.Encapsulation(
+                Fabrics.fabricAddress(0), Fabrics.fabricAddress(SECOND)));
+    assertThat(active.resources(KernelIpResource.Route.class))
         .as("otherwise two connectors would forward packets in a loop")
         .noneMatch(route -> route.to().equals(Fabrics.pods(1)));
   }
@@ -361,7 +362,7 @@ class ConnectorFailoverTest {
   @Test
   void deletesIdleOldSaAfterEdgeReconnects() {
     var plan = Fabrics.plan(0, Fabrics.view(fabric(1)));
-    var logic = new PathSelector(new ProbeReplyLog());
+    var logic = new TunnelPathSelector(new ProbeReplyLog());
     var clock = new AtomicLong();
     var reconnected = fromEdge(plan, 2, 1, false);
     Function<IkeSaAndRouteSnapshot, List<Long>> deleted =
@@ -371,7 +372,7 @@ class ConnectorFailoverTest {
                 .actions()
                 .stream()
                 .flatMap(action ->
-                    action instanceof PathAction.Terminate(_, var id, _, _)
+                    action instanceof IkeDaemonAction.Terminate(_, var id, _, _)
                         ? Stream.of(id)
                         : Stream.empty())
                 .toList();
@@ -387,12 +388,12 @@ class ConnectorFailoverTest {
         .containsExactly(1L);
   }
 
-  private static IkeSaAndRouteSnapshot observe(Plan plan, IkeSa... sas) {
+  private static IkeSaAndRouteSnapshot observe(NodeNetworkPlan plan, IkeSa... sas) {
     return new IkeSaAndRouteSnapshot(List.of(sas), List.of(), new TreeSet<>()).matchedTo(plan);
   }
 
   /** Returns the connector's IKE SA with edge 1, with or without the transit CHILD_SA. */
-  private static IkeSa fromEdge(Plan plan, long id, long packets, boolean withTransit) {
+  private static IkeSa fromEdge(NodeNetworkPlan plan, long id, long packets, boolean withTransit) {
     var connection =
         Objects.requireNonNull(Objects.requireNonNull(plan.peers().get(subject(1))).connection());
     var transit = Objects.requireNonNull(connection.transit());

@@ -5,14 +5,14 @@ package io.selvedge.paths.select;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,15 +37,15 @@ final class FakeEdge {
   /** The time in milliseconds after which an unanswered probe is reported as missed. */
   static final long TIMEOUT = 500;
 
-  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
-  private final Plan plan;
+  private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
+  private final NodeNetworkPlan plan;
   private final Map<String, IkeSa> established = new TreeMap<>();
-  private final List<PathAction> done = new ArrayList<>();
+  private final List<IkeDaemonAction> done = new ArrayList<>();
   private final Deque<Map.Entry<Long, IpAddress>> unanswered = new ArrayDeque<>();
-  private @Nullable PathDecision last;
+  private @Nullable PathSelectionResult last;
   private long lastId;
 
-  FakeEdge(Plan plan) {
+  FakeEdge(NodeNetworkPlan plan) {
     this.plan = plan;
   }
 
@@ -80,7 +80,7 @@ final class FakeEdge {
                   .matchedTo(plan),
               now);
       last.actions().stream()
-          .filter(action -> action instanceof PathAction.Terminate || up.test(action.peer()))
+          .filter(action -> action instanceof IkeDaemonAction.Terminate || up.test(action.peer()))
           .forEach(this::perform);
       due = !before.equals(established);
     }
@@ -93,7 +93,7 @@ final class FakeEdge {
         .forEach(peer -> logic.podsProbed(peer.address(), forwards.test(peer.name()), now));
   }
 
-  private void perform(PathAction action) {
+  private void perform(IkeDaemonAction action) {
     done.add(action);
     var peer =
         plan.peers().values().stream()
@@ -103,13 +103,13 @@ final class FakeEdge {
     var connection = Objects.requireNonNull(peer.connection());
     var transit = Objects.requireNonNull(connection.transit());
     switch (action) {
-      case PathAction.Terminate _ -> established.remove(peer.name());
-      case PathAction.Initiate _, PathAction.Reauthenticate _ ->
+      case IkeDaemonAction.Terminate _ -> established.remove(peer.name());
+      case IkeDaemonAction.Initiate _, IkeDaemonAction.Reauthenticate _ ->
           put(
               peer,
               ++lastId,
               List.of(child(connection.localSelectors(), connection.remoteSelectors())));
-      case PathAction.AddTransitSa _, PathAction.Rekey _ -> {
+      case IkeDaemonAction.AddTransitSa _, IkeDaemonAction.Rekey _ -> {
         var existing = Objects.requireNonNull(established.get(peer.name()));
         put(
             peer,
@@ -123,7 +123,7 @@ final class FakeEdge {
     return new IkeSa.ChildSa(++lastId, local, remote, "", "", 0, 0);
   }
 
-  private void put(PeerPlan peer, long id, List<IkeSa.ChildSa> children) {
+  private void put(PeerTunnelPlan peer, long id, List<IkeSa.ChildSa> children) {
     var connection = Objects.requireNonNull(peer.connection());
     var at = connection.remoteAddresses().getFirst();
     established.put(
@@ -166,7 +166,7 @@ final class FakeEdge {
   }
 
   /** Returns the actions performed since the previous call. */
-  List<PathAction> done() {
+  List<IkeDaemonAction> done() {
     var all = List.copyOf(done);
     done.clear();
     return all;

@@ -6,21 +6,21 @@ import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
-import io.selvedge.plan.UplinkChoice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -42,8 +42,8 @@ class FallbackPathsTest {
   private static final Uplink LTE = new Uplink("wwan0", IpAddress.parse("100.64.0.2"), null);
 
   private final ProbeReplyLog probes = new ProbeReplyLog();
-  private final PathSelector logic = new PathSelector(probes);
-  private Plan plan = plan(1);
+  private final TunnelPathSelector logic = new TunnelPathSelector(probes);
+  private NodeNetworkPlan plan = plan(1);
   private Duration age = EdgeRelayFallback.MIN_TUNNEL_AGE;
   private long now;
 
@@ -58,10 +58,10 @@ class FallbackPathsTest {
     assertThat(deletedPeers(simulate(List.of(2, 3), List.of(3)))).containsOnly(peer(2).name());
 
     assertThat(simulate(List.of(3), List.of(3)))
-        .extracting(PathAction::peer)
+        .extracting(IkeDaemonAction::peer)
         .doesNotContain(peer(2).name());
     assertThat(simulate(List.of(0, 3), List.of(0, 3)))
-        .extracting(PathAction::peer)
+        .extracting(IkeDaemonAction::peer)
         .contains(peer(2).name());
   }
 
@@ -104,12 +104,12 @@ class FallbackPathsTest {
     plan = plan(2);
     var observed = observe(Stream.of(established(0, true), established(1, true)));
     var moving =
-        new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
+        new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
             .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
     assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions())).isEmpty();
 
     plan =
-        new UplinkChoice(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address()))
+        new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address()))
             .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
     var decision = logic.step(plan, observed.matchedTo(plan), 1);
     assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
@@ -120,8 +120,8 @@ class FallbackPathsTest {
   }
 
   /** Simulates three seconds of probes and returns the resulting actions. */
-  private List<PathAction> simulate(List<Integer> established, List<Integer> answering) {
-    var actions = new ArrayList<PathAction>();
+  private List<IkeDaemonAction> simulate(List<Integer> established, List<Integer> answering) {
+    var actions = new ArrayList<IkeDaemonAction>();
     for (long end = now + 3_000; now < end; now += 100) {
       for (int number : established) {
         if (answering.contains(number)) {
@@ -143,10 +143,10 @@ class FallbackPathsTest {
     return actions;
   }
 
-  private static List<String> deletedPeers(List<PathAction> actions) {
+  private static List<String> deletedPeers(List<IkeDaemonAction> actions) {
     return actions.stream()
-        .filter(PathAction.Terminate.class::isInstance)
-        .map(PathAction::peer)
+        .filter(IkeDaemonAction.Terminate.class::isInstance)
+        .map(IkeDaemonAction::peer)
         .toList();
   }
 
@@ -199,11 +199,11 @@ class FallbackPathsTest {
         children);
   }
 
-  private PeerPlan peer(int number) {
+  private PeerTunnelPlan peer(int number) {
     return Objects.requireNonNull(plan.peers().get(subject(number)));
   }
 
-  private static Plan plan(int node) {
+  private static NodeNetworkPlan plan(int node) {
     var shapes =
         IntStream.of(1, 2, 3, 4)
             .mapToObj(number ->
@@ -212,6 +212,6 @@ class FallbackPathsTest {
             .toList();
     var records = Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
     return Fabrics.plan(
-        node, Fabrics.view(Fabrics.withRoles(3, List.of(Role.EDGE, Role.RELAY), records)));
+        node, Fabrics.view(Fabrics.withRoles(3, List.of(NodeRole.EDGE, NodeRole.RELAY), records)));
   }
 }

@@ -5,9 +5,9 @@ package io.selvedge.paths.select;
 import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.plan.Fabrics;
@@ -16,10 +16,10 @@ import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
-import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,12 +40,12 @@ import org.junit.jupiter.api.Test;
 class IkeWorkersTest {
   private static final int OTHER_CONNECTOR = 17;
 
-  private final Plan connector = plan(0, true);
-  private final Plan edge = plan(1, true);
+  private final NodeNetworkPlan connector = plan(0, true);
+  private final NodeNetworkPlan edge = plan(1, true);
   private final IkeWorkerDaemon worker =
       IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
-  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
-  private Plan currentPlan = edge;
+  private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
+  private NodeNetworkPlan currentPlan = edge;
   private long now;
 
   @Test
@@ -92,7 +92,7 @@ class IkeWorkersTest {
     assertThat(
             logic.step(connector, both, 30_000).actions().stream()
                 .flatMap(each ->
-                    each instanceof PathAction.Terminate(_, var id, _, _)
+                    each instanceof IkeDaemonAction.Terminate(_, var id, _, _)
                         ? Stream.of(id)
                         : Stream.empty()))
         .containsOnly(older.id());
@@ -210,12 +210,12 @@ class IkeWorkersTest {
         children);
   }
 
-  private static Connection connection(Plan plan, int peer) {
+  private static Connection connection(NodeNetworkPlan plan, int peer) {
     return Objects.requireNonNull(
         Objects.requireNonNull(plan.peers().get(subject(peer))).connection());
   }
 
-  private static Plan plan(int node, boolean workers) {
+  private static NodeNetworkPlan plan(int node, boolean workers) {
     var shapes =
         IntStream.rangeClosed(1, OTHER_CONNECTOR)
             .mapToObj(number -> new NodeShape(number, "site" + number, Attachment.NATED))

@@ -8,22 +8,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.paths.nat.FallbackEndpointDetector;
+import io.selvedge.paths.nat.ConnectorFallbackPortDetector;
 import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.NatDiscovery;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,9 +49,9 @@ class NatAndTcpFallbackTest {
   private static final NatMapping SYMMETRIC =
       new NatMapping(IpAddress.parse("198.51.100.9"), 4500, true);
 
-  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
+  private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
 
-  private static Plan plan(int node, NatMapping... mappings) {
+  private static NodeNetworkPlan plan(int node, NatMapping... mappings) {
     var shapes =
         IntStream.of(1, 2, 3)
             .mapToObj(number ->
@@ -64,11 +64,11 @@ class NatAndTcpFallbackTest {
     return Fabrics.plan(node, Fabrics.view(records));
   }
 
-  private static PeerPlan peer(Plan plan, int number) {
+  private static PeerTunnelPlan peer(NodeNetworkPlan plan, int number) {
     return Objects.requireNonNull(plan.peers().get(subject(number)));
   }
 
-  private static IkeSa sa(Plan plan, int number, IkeSa.State state) {
+  private static IkeSa sa(NodeNetworkPlan plan, int number, IkeSa.State state) {
     var connection = Objects.requireNonNull(peer(plan, number).connection());
     var child =
         new IkeSa.ChildSa(
@@ -91,7 +91,7 @@ class NatAndTcpFallbackTest {
    * Returns observed paths with established tunnels to the connector and the public edge, plus the
    * given IKE SAs.
    */
-  private static IkeSaAndRouteSnapshot observe(Plan plan, IkeSa... more) {
+  private static IkeSaAndRouteSnapshot observe(NodeNetworkPlan plan, IkeSa... more) {
     return new IkeSaAndRouteSnapshot(
         List.of(sa(plan, 0, IkeSa.State.ESTABLISHED)),
         Stream.concat(Stream.of(sa(plan, 3, IkeSa.State.ESTABLISHED)), Stream.of(more)).toList(),
@@ -129,7 +129,7 @@ class NatAndTcpFallbackTest {
         .containsExactly(new NatMapping(OUTSIDE, 1_001, true));
   }
 
-  private List<Payload> discover(Plan plan, long now, int byConnector, int byEdge) {
+  private List<Payload> discover(NodeNetworkPlan plan, long now, int byConnector, int byEdge) {
     assertThat(logic.step(plan, observe(plan), now).natTraversal().stunServers())
         .containsExactly(Fabrics.underlay(0), Fabrics.underlay(3));
     assertThat(logic.onStunResult(new StunResult(Fabrics.underlay(9), OUTSIDE, 9))).isFalse();
@@ -160,14 +160,14 @@ class NatAndTcpFallbackTest {
     assertThat(logic.step(plan, trying, 0).actions()).isEmpty();
     assertThat(logic.step(plan, trying, HolePuncher.ATTEMPT_MILLIS).actions())
         .singleElement()
-        .isInstanceOf(PathAction.Terminate.class);
+        .isInstanceOf(IkeDaemonAction.Terminate.class);
     assertThat(logic.step(plan, observe(plan), HolePuncher.ATTEMPT_MILLIS + 5_000).actions())
         .isEmpty();
 
     var moved = plan(1, new NatMapping(OUTSIDE, 15_500, false), PORT_PRESERVED);
     assertThat(logic.step(moved, observe(moved), HolePuncher.ATTEMPT_MILLIS + 6_000).actions())
         .singleElement()
-        .isInstanceOf(PathAction.Initiate.class);
+        .isInstanceOf(IkeDaemonAction.Initiate.class);
   }
 
   @Test
@@ -214,7 +214,7 @@ class NatAndTcpFallbackTest {
             TcpFallbackPlanRewriter.loopbackAddress(peer(plan, 0)), TcpFallbackPlanRewriter.PORT);
     var _ = runProbes(plan, 0, _ -> false);
 
-    IntStream.range(0, 2 * FallbackEndpointDetector.REQUIRED_REPLIES)
+    IntStream.range(0, 2 * ConnectorFallbackPortDetector.REQUIRED_REPLIES)
         .forEach(_ -> logic.onIkeProbeReply(endpoint, 9_500));
 
     var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
@@ -222,7 +222,8 @@ class NatAndTcpFallbackTest {
   }
 
   /** Runs ten seconds of IKE probes without any tunnel, and returns the last decision. */
-  private PathDecision runProbes(Plan plan, long from, Predicate<IkeEndpoint> answers) {
+  private PathSelectionResult runProbes(
+      NodeNetworkPlan plan, long from, Predicate<IkeEndpoint> answers) {
     var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
     for (long now = from; now < from + 9_000; now += 1_000) {
       for (var probe : logic.step(plan, nothing, now).ikeProbeTargets()) {

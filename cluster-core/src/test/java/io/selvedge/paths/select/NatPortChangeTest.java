@@ -5,16 +5,16 @@ package io.selvedge.paths.select;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.NatMapping;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,9 +31,9 @@ class NatPortChangeTest {
   private static final long ATTEMPT = 21;
 
   private final ProbeReplyLog probes = new ProbeReplyLog();
-  private final PathSelector logic = new PathSelector(probes);
-  private final List<PathAction> actions = new ArrayList<>();
-  private Plan plan = plan(1, 4500);
+  private final TunnelPathSelector logic = new TunnelPathSelector(probes);
+  private final List<IkeDaemonAction> actions = new ArrayList<>();
+  private NodeNetworkPlan plan = plan(1, 4500);
   private int peer = 2;
   private int connectorPort = 4500;
   private boolean attempting;
@@ -52,7 +52,7 @@ class NatPortChangeTest {
     assertThat(actions)
         .singleElement()
         .isInstanceOfSatisfying(
-            PathAction.Reauthenticate.class,
+            IkeDaemonAction.Reauthenticate.class,
             action -> assertThat(action.saId()).isEqualTo(HOLE_PUNCHED));
     run(10, false, false);
     assertThat(actions).hasSize(1);
@@ -74,7 +74,7 @@ class NatPortChangeTest {
     run(15, false, false);
     assertThat(actions).isEmpty();
     run(60, false, false);
-    assertThat(actions).singleElement().isInstanceOf(PathAction.Reauthenticate.class);
+    assertThat(actions).singleElement().isInstanceOf(IkeDaemonAction.Reauthenticate.class);
   }
 
   @Test
@@ -143,7 +143,7 @@ class NatPortChangeTest {
     assertThat(actions)
         .singleElement()
         .isInstanceOfSatisfying(
-            PathAction.Terminate.class, action -> assertThat(action.saId()).isEqualTo(id));
+            IkeDaemonAction.Terminate.class, action -> assertThat(action.saId()).isEqualTo(id));
   }
 
   /** Runs a node with working tunnels until just after its first STUN request. */
@@ -215,7 +215,7 @@ class NatPortChangeTest {
         connecting ? List.of() : List.of(child));
   }
 
-  private static Plan plan(int node, int initiatorPort) {
+  private static NodeNetworkPlan plan(int node, int initiatorPort) {
     var records =
         new ArrayList<>(
             Fabrics.of(

@@ -5,17 +5,17 @@ package io.selvedge.paths.select;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
@@ -35,9 +35,10 @@ class PostQuantumRequirementTest {
               new NodeShape(3, "c", Attachment.PUBLIC)),
           Map.of("line", List.of(1, 2)));
 
-  private final Plan before = Fabrics.plan(1, Fabrics.view(RECORDS));
-  private final Plan after = Fabrics.plan(1, Fabrics.view(Fabrics.requiringPostQuantum(RECORDS)));
-  private final PathSelector selector = new PathSelector(new ProbeReplyLog());
+  private final NodeNetworkPlan before = Fabrics.plan(1, Fabrics.view(RECORDS));
+  private final NodeNetworkPlan after =
+      Fabrics.plan(1, Fabrics.view(Fabrics.requiringPostQuantum(RECORDS)));
+  private final TunnelPathSelector selector = new TunnelPathSelector(new ProbeReplyLog());
 
   @Test
   void everyConnectionHasTheRequirementAlsoAfterFallback() {
@@ -53,7 +54,10 @@ class PostQuantumRequirementTest {
             edge,
             TcpFallbackPlanRewriter.of(edge, connectors),
             IkeWorkerFallbackPlanRewriter.of(edge, connectors))) {
-      assertThat(plan.peers().values().stream().map(PeerPlan::connection).filter(Objects::nonNull))
+      assertThat(
+              plan.peers().values().stream()
+                  .map(PeerTunnelPlan::connection)
+                  .filter(Objects::nonNull))
           .hasSizeGreaterThan(2)
           .allMatch(Connection::postQuantumOnly);
     }
@@ -70,16 +74,16 @@ class PostQuantumRequirementTest {
   @Test
   void deletesClassicalSasAfterTheSettingCanHaveReachedThePeer() {
     for (long now = 0; now < 15_000; now += 1_000) {
-      assertThat(step(false, now)).noneMatch(PathAction.Terminate.class::isInstance);
+      assertThat(step(false, now)).noneMatch(IkeDaemonAction.Terminate.class::isInstance);
     }
     assertThat(selector.paths().values()).noneMatch(path -> path.details().postQuantum());
     assertThat(step(false, 15_000))
-        .filteredOn(PathAction.Terminate.class::isInstance)
+        .filteredOn(IkeDaemonAction.Terminate.class::isInstance)
         .hasSize(2)
         .allMatch(action -> action.cause().contains("post-quantum"));
   }
 
-  private List<PathAction> step(boolean postQuantum, long now) {
+  private List<IkeDaemonAction> step(boolean postQuantum, long now) {
     return selector
         .step(
             after,

@@ -12,16 +12,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.State;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteClusterPathDecision;
+import io.selvedge.paths.RemoteClusterPathSelection;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.plan.IpResource.Route;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.testing.TestConnectors;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -48,11 +48,11 @@ class RemoteClusterPathSelectorTest {
   private final Random random = new Random(1);
   private final List<Timeout> timeouts = new ArrayList<>();
   private RemoteClusterPathSelector selector = new RemoteClusterPathSelector();
-  private Plan plan = set.plan(SHANGHAI, 0);
+  private NodeNetworkPlan plan = set.plan(SHANGHAI, 0);
   private boolean hostRelays;
   private double loss;
   private long now;
-  private RemoteClusterPathDecision decision = step();
+  private RemoteClusterPathSelection decision = step();
 
   private record Timeout(long at, RemoteClusterProbeKind kind, IpAddress address) {}
 
@@ -90,7 +90,7 @@ class RemoteClusterPathSelectorTest {
     return new IkeSaAndRouteSnapshot(sas, List.of(), new TreeSet<>());
   }
 
-  private RemoteClusterPathDecision step() {
+  private RemoteClusterPathSelection step() {
     var active =
         plan.clusterPaths().connector() || withoutSa.contains(fabricAddress(0))
             ? null
@@ -337,11 +337,11 @@ class RemoteClusterPathSelectorTest {
   @Test
   void deletesSasOfRemoteConnectorsOnlyAfterTheirClusterIsGone() {
     var observed = observed();
-    assertThat(new PathSelector(new ProbeReplyLog()).step(plan, observed, 0).actions())
+    assertThat(new TunnelPathSelector(new ProbeReplyLog()).step(plan, observed, 0).actions())
         .noneMatch(action -> action.peer().contains("@"));
 
     var standalone =
-        new Plan(
+        new NodeNetworkPlan(
             plan.self(),
             plan.ownAddress(),
             plan.ip(),
@@ -351,8 +351,9 @@ class RemoteClusterPathSelectorTest {
             plan.direct(),
             plan.peers(),
             plan.cloud());
-    assertThat(new PathSelector(new ProbeReplyLog()).step(standalone, observed, 0).actions())
-        .filteredOn(action -> action instanceof PathAction.Terminate && action.peer().contains("@"))
+    assertThat(new TunnelPathSelector(new ProbeReplyLog()).step(standalone, observed, 0).actions())
+        .filteredOn(
+            action -> action instanceof IkeDaemonAction.Terminate && action.peer().contains("@"))
         .hasSize(4);
     plan = standalone;
     assertThat(step().report()).isEqualTo(RemoteClusterRoutes.NONE);

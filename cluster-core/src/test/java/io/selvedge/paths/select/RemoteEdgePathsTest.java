@@ -10,18 +10,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ExportedEdge;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
+import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.plan.IpResource;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,14 +31,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests path selection for an edge of another cluster, which may be hostile. */
 class RemoteEdgePathsTest {
-  private static final Subject REMOTE = new Subject("suzhou", "edge1");
+  private static final RecordSubjectId REMOTE = new RecordSubjectId("suzhou", "edge1");
   private static final IpAddress ANY = IpAddress.parse("203.0.113.1");
 
   private final ProbeReplyLog probes = new ProbeReplyLog();
-  private final PathSelector logic = new PathSelector(probes);
+  private final TunnelPathSelector logic = new TunnelPathSelector(probes);
   private final List<IkeSa> sas = new ArrayList<>();
-  private List<IpResource> routes = List.of();
-  private Plan plan = plan(2, RemoteClusterRoutes.State.DIRECT);
+  private List<KernelIpResource> routes = List.of();
+  private NodeNetworkPlan plan = plan(2, RemoteClusterRoutes.State.DIRECT);
   private long now;
 
   @Test
@@ -46,7 +46,7 @@ class RemoteEdgePathsTest {
     for (int id = 1; id <= 20; id++) {
       plan = plan(id, RemoteClusterRoutes.State.DIRECT);
       assertThat(step().actions())
-          .filteredOn(PathAction.Initiate.class::isInstance)
+          .filteredOn(IkeDaemonAction.Initiate.class::isInstance)
           .anyMatch(action -> action.connectionName().equals(connection().name()));
       sas.add(sa(id, connection(), IkeSa.State.CONNECTING, true, List.of()));
     }
@@ -67,13 +67,14 @@ class RemoteEdgePathsTest {
 
   @Test
   void holdsDownAFailedTunnelWhileTheConnectorsCanRelay() {
-    assertThat(repliesToRecover()).isEqualTo(PathStateMachine.REQUIRED_REPLIES_IN_HOLD_DOWN);
+    assertThat(repliesToRecover())
+        .isEqualTo(DirectOrRelayStateMachine.REQUIRED_REPLIES_IN_HOLD_DOWN);
   }
 
   @Test
   void usesAFailedTunnelAgainAtOnceIfTheRemoteCloudIsUnreachable() {
     plan = plan(2, RemoteClusterRoutes.State.DOWN);
-    assertThat(repliesToRecover()).isEqualTo(PathStateMachine.REQUIRED_REPLIES);
+    assertThat(repliesToRecover()).isEqualTo(DirectOrRelayStateMachine.REQUIRED_REPLIES);
   }
 
   @Test
@@ -100,7 +101,7 @@ class RemoteEdgePathsTest {
   private int repliesToRecover() {
     sas.add(established(1, 1));
     step();
-    assertThat(repliesUntilDirect()).isEqualTo(PathStateMachine.REQUIRED_REPLIES);
+    assertThat(repliesUntilDirect()).isEqualTo(DirectOrRelayStateMachine.REQUIRED_REPLIES);
     for (int i = 0; i < 10; i++) {
       probes.answered(HOST.fabricAddress(CONNECTOR), 0, now);
       probes.timedOut(peer().address());
@@ -120,7 +121,7 @@ class RemoteEdgePathsTest {
   }
 
   /** Runs one step, applies its routes, and deletes the SAs that it terminates. */
-  private PathDecision step() {
+  private PathSelectionResult step() {
     var connector = Objects.requireNonNull(plan.peers().get(HOST.keys().subject(CONNECTOR)));
     var relay = Objects.requireNonNull(connector.connection());
     var children = new ArrayList<>(List.of(child(1, selectors(relay))));
@@ -133,15 +134,15 @@ class RemoteEdgePathsTest {
     now += 200;
     routes = decision.routes().values().stream().map(each -> each.resource()).toList();
     for (var action : decision.actions()) {
-      if (action instanceof PathAction.Terminate(var daemon, long id, _, _)
-          && daemon == PeerPlan.IkeDaemon.DIRECT) {
+      if (action instanceof IkeDaemonAction.Terminate(var daemon, long id, _, _)
+          && daemon == PeerTunnelPlan.IkeDaemon.DIRECT) {
         sas.removeIf(sa -> sa.id() == id);
       }
     }
     return decision;
   }
 
-  private static Plan plan(int host, RemoteClusterRoutes.State relay) {
+  private static NodeNetworkPlan plan(int host, RemoteClusterRoutes.State relay) {
     var addresses = List.of(IpAddress.parse("198.51.100." + host));
     var edge = new ExportedEdge("edge1", FLANNEL.ikeKey(EDGE), addresses, 0, null);
     var view =
@@ -151,7 +152,7 @@ class RemoteEdgePathsTest {
     return HOST.plan(EDGE, view).withRemoteEdgesAsPeers();
   }
 
-  private PeerPlan peer() {
+  private PeerTunnelPlan peer() {
     return Objects.requireNonNull(plan.peers().get(REMOTE));
   }
 

@@ -5,19 +5,19 @@ package io.selvedge.paths.select;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
+import io.selvedge.paths.IkeDaemonAction.Terminate;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathAction;
-import io.selvedge.paths.PathAction.Terminate;
-import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,11 +34,11 @@ class StaleSaDetectorTest {
   private static final IkeEndpoint ENDPOINT = new IkeEndpoint(IpAddress.parse("10.99.2.2"), 4500);
 
   /** The plan of node 1, whose only tunnel is to the connector. */
-  private final Plan plan =
+  private final NodeNetworkPlan plan =
       Fabrics.plan(
           1, Fabrics.view(Fabrics.of(List.of(new NodeShape(1, "a", Attachment.NATED)), Map.of())));
 
-  private final PathSelector logic = new PathSelector(new ProbeReplyLog());
+  private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
   private long now;
   private long out;
 
@@ -74,7 +74,7 @@ class StaleSaDetectorTest {
     for (int second = 0; second < 20; second++) {
       assertThat(second(0).actions()).isEmpty();
     }
-    var actions = new ArrayList<PathAction>();
+    var actions = new ArrayList<IkeDaemonAction>();
     for (int second = 0; second < 5; second++) {
       logic.onIkeProbeReply(ENDPOINT, 0);
       actions.addAll(second(0).actions());
@@ -115,7 +115,7 @@ class StaleSaDetectorTest {
 
   @Test
   void restartsStuckHandshakeWhenIkeProbesSucceed() {
-    var deletions = new ArrayList<PathAction>();
+    var deletions = new ArrayList<IkeDaemonAction>();
     for (int second = 0; second < 13; second++) {
       logic.onIkeProbeReply(ENDPOINT, 0);
       now += 1_000;
@@ -127,7 +127,7 @@ class StaleSaDetectorTest {
   @Test
   void restartsHandshakeSoonAfterAnOutage() {
     assertHandshakeOutlastsOutage();
-    var deletions = new ArrayList<PathAction>();
+    var deletions = new ArrayList<IkeDaemonAction>();
     for (int second = 0; second < 3; second++) {
       assertThat(deletions).isEmpty();
       logic.onIkeProbeReply(ENDPOINT, 0);
@@ -161,17 +161,17 @@ class StaleSaDetectorTest {
   }
 
   /** Advances the time by one second, in which four packets are sent. */
-  private PathDecision second(long in) {
+  private PathSelectionResult second(long in) {
     now += 1_000;
     out += 4;
     return step(in);
   }
 
-  private PathDecision step(long in) {
+  private PathSelectionResult step(long in) {
     return step(tunnel(IkeSa.State.ESTABLISHED, in));
   }
 
-  private PathDecision step(IkeSa tunnel) {
+  private PathSelectionResult step(IkeSa tunnel) {
     return logic.step(
         plan, new IkeSaAndRouteSnapshot(List.of(tunnel), List.of(), new TreeSet<>()), now);
   }

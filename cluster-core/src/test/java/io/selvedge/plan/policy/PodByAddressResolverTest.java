@@ -11,7 +11,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
@@ -24,13 +24,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which claims to an address the resolver trusts. */
 class PodByAddressResolverTest {
-  private static final Subject PEER = RandomPolicyWorld.node(2);
+  private static final RecordSubjectId PEER = RandomPolicyWorld.node(2);
   private static final PodIdentity WEB = pod("x", "web", "10.244.2.2", 80);
 
-  private final Map<Subject, PolicyInputs.NodeCidrs> nodes = new HashMap<>();
-  private final Map<Subject, NodePods> nodePods = new HashMap<>();
-  private final Map<Subject, PodAddresses> reported = new HashMap<>();
-  private final List<PodAttachment> attachments = new ArrayList<>();
+  private final Map<RecordSubjectId, PolicyCompilerInputs.NodeCidrs> nodes = new HashMap<>();
+  private final Map<RecordSubjectId, NodePods> nodePods = new HashMap<>();
+  private final Map<RecordSubjectId, PodAddresses> reported = new HashMap<>();
+  private final List<PodBridgeAttachment> attachments = new ArrayList<>();
   private final List<RunningPod> running = new ArrayList<>();
   private Map<String, PodIdentity> cloudPods = Map.of();
 
@@ -109,7 +109,7 @@ class PodByAddressResolverTest {
   void unlistedLocalPodUsesTheLabelsOfItsOwnSandbox() {
     var addresses = List.of(IpAddress.parse("10.244.1.2"));
     var labels = Map.of("app", "job");
-    attachments.add(new PodAttachment("veth1", "x", "job", "uid-1", addresses, Bytes.EMPTY));
+    attachments.add(new PodBridgeAttachment("veth1", "x", "job", "uid-1", addresses, Bytes.EMPTY));
     running.add(runningJob(List.of(IpAddress.parse("10.244.1.3")), labels));
     assertThat(at("10.244.1.2")).isEqualTo(new PolicyPodAttributes("x", "job", null, null));
     running.set(0, runningJob(addresses, Map.of()));
@@ -122,7 +122,7 @@ class PodByAddressResolverTest {
     return new RunningPod("x", "job", addresses, labels, RunningPod.Readiness.UNKNOWN);
   }
 
-  private void report(Subject node, String uid, String address) {
+  private void report(RecordSubjectId node, String uid, String address) {
     var entry = new PodAddresses.Entry(WEB.id(), uid, List.of(IpAddress.parse(address)));
     reported.put(node, new PodAddresses(List.of(entry)));
   }
@@ -131,13 +131,13 @@ class PodByAddressResolverTest {
     var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods);
     var policies = new TrustedPolicies(snapshot, false, nodePods, reported);
     var inputs =
-        new PolicyInputs(
+        new PolicyCompilerInputs(
             RandomPolicyWorld.SELF,
             nodes,
             policies,
             attachments,
             running,
-            GatewayAddressSubstitutions.NONE);
+            PolicyNatAddressMap.NONE);
     return PodByAddressResolver.of(inputs).end(IpAddress.parse(address)).pod();
   }
 }

@@ -18,9 +18,9 @@ import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
-import io.selvedge.plan.policy.PolicyResource.AddressElement;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
-import io.selvedge.plan.policy.PolicyResource.Chain;
+import io.selvedge.plan.policy.CompiledPolicyPart.AddressElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
+import io.selvedge.plan.policy.CompiledPolicyPart.Chain;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.Comparator;
@@ -126,9 +126,9 @@ class PolicyCompilerTest {
 
   @Test
   void namesDoNotDependOnSeparatorsInTheInput() {
-    assertThat(PolicySetDefinition.uniqueName("pods", List.of("a", "1:b")))
-        .isNotEqualTo(PolicySetDefinition.uniqueName("pods", List.of("a1:", "b")))
-        .isNotEqualTo(PolicySetDefinition.uniqueName("pods", List.of("a3:1:b")))
+    assertThat(PolicyNftSetDefinition.uniqueName("pods", List.of("a", "1:b")))
+        .isNotEqualTo(PolicyNftSetDefinition.uniqueName("pods", List.of("a1:", "b")))
+        .isNotEqualTo(PolicyNftSetDefinition.uniqueName("pods", List.of("a3:1:b")))
         .matches("[a-z0-9_]+");
   }
 
@@ -144,12 +144,12 @@ class PolicyCompilerTest {
     return new Snapshot(true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods));
   }
 
-  private PolicyInputs inputs(@Nullable Snapshot snapshot) {
+  private PolicyCompilerInputs inputs(@Nullable Snapshot snapshot) {
     var self = RandomPolicyWorld.SELF;
     var attachments =
         localPods.values().stream()
             .map(pod ->
-                new PodAttachment(
+                new PodBridgeAttachment(
                     "veth-" + pod.name(),
                     pod.namespace(),
                     pod.name(),
@@ -157,12 +157,12 @@ class PolicyCompilerTest {
                     pod.addresses(),
                     Bytes.EMPTY))
             .toList();
-    return new PolicyInputs(
+    return new PolicyCompilerInputs(
         self,
         Map.of(self, RandomPolicyWorld.cidrs(1)),
         new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(localPods)), Map.of()),
         attachments,
         List.of(),
-        GatewayAddressSubstitutions.NONE);
+        PolicyNatAddressMap.NONE);
   }
 }

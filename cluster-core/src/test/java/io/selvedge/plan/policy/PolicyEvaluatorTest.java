@@ -27,8 +27,8 @@ import io.selvedge.model.NetworkPolicy.Peer;
 import io.selvedge.model.NetworkPolicy.Port;
 import io.selvedge.model.NetworkPolicy.Rule;
 import io.selvedge.model.PodIdentity;
-import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.ExemptionReason;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.List;
 import java.util.Map;
@@ -44,21 +44,21 @@ class PolicyEvaluatorTest {
   private static final End UNKNOWN =
       new End(PolicyPodAttributes.UNKNOWN, IpAddress.parse("10.244.3.2"));
   private static final End HOST = new End(null, IpAddress.parse("192.0.2.1"));
-  private static final PolicyConnection HTTP = tcp(CLIENT, SERVER, 80);
+  private static final PolicyEvaluatedFlow HTTP = tcp(CLIENT, SERVER, 80);
   private static final NetworkPolicy ISOLATE = policy("y", "isolate", INGRESS);
   private static final NetworkPolicy ALLOW_ALL = policy("y", "all", INGRESS, rule(ACCEPT));
 
   @Test
   void policiesIsolateOneDirectionAndAddUp() {
-    assertThat(with().evaluate(HTTP, INGRESS)).isEqualTo(new PolicyDecision.NoPolicy());
+    assertThat(with().evaluate(HTTP, INGRESS)).isEqualTo(new NetworkPolicyVerdict.NoPolicy());
     assertThat(with(ISOLATE).evaluate(HTTP, INGRESS))
-        .isEqualTo(new PolicyDecision.Isolated(List.of(ISOLATE), false));
+        .isEqualTo(new NetworkPolicyVerdict.Isolated(List.of(ISOLATE), false));
     assertThat(with(ISOLATE).allows(tcp(/* client= */ SERVER, /* server= */ CLIENT, 80))).isTrue();
 
     var second = rule(ACCEPT, app("x", "client"));
     var allow = policy("y", "allow", INGRESS, rule(ACCEPT, app("y", "client")), second);
     assertThat(with(ISOLATE, allow).evaluate(HTTP, INGRESS))
-        .isEqualTo(new PolicyDecision.ByRule(true, allow, 1, second, false));
+        .isEqualTo(new NetworkPolicyVerdict.ByRule(true, allow, 1, second, false));
     assertThat(with(allow, policy("x", "isolate", EGRESS)).allows(HTTP)).isFalse();
   }
 
@@ -68,8 +68,8 @@ class PolicyEvaluatorTest {
         with(policy("y", "p", INGRESS, allowPort(new Port.NumericPortRange(TCP, 80, 82))));
     assertThat(IntStream.range(78, 85).filter(p -> evaluator.allows(tcp(CLIENT, SERVER, p))))
         .containsExactly(80, 81, 82);
-    assertThat(evaluator.allows(new PolicyConnection(CLIENT, SERVER, SCTP, 80))).isFalse();
-    assertThat(evaluator.allows(new PolicyConnection(CLIENT, SERVER, null, 80))).isFalse();
+    assertThat(evaluator.allows(new PolicyEvaluatedFlow(CLIENT, SERVER, SCTP, 80))).isFalse();
+    assertThat(evaluator.allows(new PolicyEvaluatedFlow(CLIENT, SERVER, null, 80))).isFalse();
   }
 
   @Test
@@ -101,9 +101,9 @@ class PolicyEvaluatorTest {
 
   @Test
   void onlyClusterPoliciesDenyTheOwnNodeAndOnlyAsServer() {
-    var toNode = new PolicyConnection(CLIENT, HOST, TCP, 53, ExemptionReason.TO_OWN_NODE);
-    var fromNode = new PolicyConnection(HOST, SERVER, TCP, 80, ExemptionReason.FROM_OWN_NODE);
-    var hairpin = new PolicyConnection(SERVER, SERVER, TCP, 80, ExemptionReason.SAME_POD);
+    var toNode = new PolicyEvaluatedFlow(CLIENT, HOST, TCP, 53, ExemptionReason.TO_OWN_NODE);
+    var fromNode = new PolicyEvaluatedFlow(HOST, SERVER, TCP, 80, ExemptionReason.FROM_OWN_NODE);
+    var hairpin = new PolicyEvaluatedFlow(SERVER, SERVER, TCP, 80, ExemptionReason.SAME_POD);
     assertThat(with(policy("x", "isolate", EGRESS)).allows(toNode)).isTrue();
     assertThat(with(clusterPolicy(ADMIN, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
     assertThat(with(clusterPolicy(BASELINE, 1, EGRESS, rule(DENY))).allows(toNode)).isFalse();
@@ -147,8 +147,8 @@ class PolicyEvaluatorTest {
     return clusterPolicy(ADMIN, priority, INGRESS, rules);
   }
 
-  private static PolicyConnection tcp(End client, End server, int port) {
-    return new PolicyConnection(client, server, TCP, port);
+  private static PolicyEvaluatedFlow tcp(End client, End server, int port) {
+    return new PolicyEvaluatedFlow(client, server, TCP, port);
   }
 
   private static PolicyEvaluator with(NetworkPolicy... policies) {

@@ -20,7 +20,7 @@ class PolicyProperties {
     var world = new RandomPolicyWorld(seed);
     var random = new SplittableRandom(seed);
     var compiler = new PolicyCompiler();
-    var table = new HashSet<PolicyResource>();
+    var table = new HashSet<CompiledPolicyPart>();
     for (int step = 0; step < 20; step++) {
       for (int i = random.nextInt(4); i >= 0; i--) {
         world.mutate();
@@ -51,9 +51,9 @@ class PolicyProperties {
       var server = resolver.end(addresses.get(random.nextInt(addresses.size())));
       var protocol = List.of(TransportProtocol.values()).get(random.nextInt(3));
       int port = 80 + random.nextInt(2);
-      var known = new PolicyConnection(client, server, protocol, port);
+      var known = new PolicyEvaluatedFlow(client, server, protocol, port);
       var actual =
-          new PolicyConnection(complete(world, client), complete(world, server), protocol, port);
+          new PolicyEvaluatedFlow(complete(world, client), complete(world, server), protocol, port);
       for (var direction : Direction.values()) {
         if (partial.evaluate(known, direction).allowed()) {
           assertThat(complete.evaluate(actual, direction).allowed())
@@ -64,8 +64,9 @@ class PolicyProperties {
     }
   }
 
-  private static PolicyConnection.End complete(RandomPolicyWorld world, PolicyConnection.End end) {
+  private static PolicyEvaluatedFlow.End complete(
+      RandomPolicyWorld world, PolicyEvaluatedFlow.End end) {
     var pod = end.pod();
-    return pod == null ? end : new PolicyConnection.End(world.complete(pod), end.address());
+    return pod == null ? end : new PolicyEvaluatedFlow.End(world.complete(pod), end.address());
   }
 }

@@ -17,7 +17,7 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
@@ -39,7 +39,7 @@ import java.util.stream.Stream;
  */
 public final class RandomPolicyWorld {
   /** The node that compiles the policies. Its pod CIDRs are 10.244.1.0/24 and fd00:1::/64. */
-  public static final Subject SELF = node(1);
+  public static final RecordSubjectId SELF = node(1);
 
   /** The ports at which verdicts can differ. */
   public static final List<Integer> PORTS = List.of(79, 80, 81, 82, 83);
@@ -68,10 +68,10 @@ public final class RandomPolicyWorld {
   private final Map<String, NetworkPolicy> policies = new TreeMap<>();
   private final Map<String, SortedMap<String, String>> namespaces = new TreeMap<>();
   private final Map<String, PodIdentity> cloudPods = new TreeMap<>();
-  private final Map<Subject, NodePods> nodePods = new TreeMap<>();
-  private final Map<Subject, PodAddresses> podAddresses = new TreeMap<>();
-  private final Map<Subject, PolicyInputs.NodeCidrs> nodes = new TreeMap<>();
-  private final Map<Integer, PodAttachment> attachments = new TreeMap<>();
+  private final Map<RecordSubjectId, NodePods> nodePods = new TreeMap<>();
+  private final Map<RecordSubjectId, PodAddresses> podAddresses = new TreeMap<>();
+  private final Map<RecordSubjectId, PolicyCompilerInputs.NodeCidrs> nodes = new TreeMap<>();
+  private final Map<Integer, PodBridgeAttachment> attachments = new TreeMap<>();
   private final Map<Integer, RunningPod> running = new TreeMap<>();
   private boolean listsAllPods;
 
@@ -86,13 +86,13 @@ public final class RandomPolicyWorld {
     }
   }
 
-  public static Subject node(int number) {
-    return new Subject("test", "node-" + number);
+  public static RecordSubjectId node(int number) {
+    return new RecordSubjectId("test", "node-" + number);
   }
 
-  public static PolicyInputs.NodeCidrs cidrs(int node) {
+  public static PolicyCompilerInputs.NodeCidrs cidrs(int node) {
     var both = Set.of(Cidr.of(address(node, 0, false), 24), Cidr.of(address(node, 0, true), 64));
-    return new PolicyInputs.NodeCidrs(true, new TreeSet<>(both));
+    return new PolicyCompilerInputs.NodeCidrs(true, new TreeSet<>(both));
   }
 
   public static IpAddress address(int node, int host, boolean v6) {
@@ -121,21 +121,21 @@ public final class RandomPolicyWorld {
         new TreeMap<>(cloudPods));
   }
 
-  public PolicyInputs inputs() {
-    return new PolicyInputs(
+  public PolicyCompilerInputs inputs() {
+    return new PolicyCompilerInputs(
         SELF,
         new TreeMap<>(nodes),
         new TrustedPolicies(
             snapshot(), false, new TreeMap<>(nodePods), new TreeMap<>(podAddresses)),
         List.copyOf(attachments.values()),
         List.copyOf(running.values()),
-        GatewayAddressSubstitutions.NONE);
+        PolicyNatAddressMap.NONE);
   }
 
   /** Returns the inputs of a node that reaches some servers at gateway addresses. */
-  public PolicyInputs inputs(GatewayAddressSubstitutions substitutions) {
+  public PolicyCompilerInputs inputs(PolicyNatAddressMap substitutions) {
     var plain = inputs();
-    return new PolicyInputs(
+    return new PolicyCompilerInputs(
         SELF,
         plain.nodes(),
         plain.policies(),
@@ -207,7 +207,7 @@ public final class RandomPolicyWorld {
     set(
         attachments,
         host,
-        new PodAttachment(
+        new PodBridgeAttachment(
             "veth" + host + "x" + random.nextInt(3),
             anonymous ? "" : pod.namespace(),
             anonymous ? "" : pod.name(),

@@ -23,7 +23,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -53,7 +53,7 @@ class ClusterSetServicePlannerTest {
 
     set.down(SHANGHAI);
     assertThat(backends(80)).containsExactly(OWN_EDGE, IN_SUZHOU);
-    set.link(CONNECTOR, DampedPeerState.State.DOWN);
+    set.link(CONNECTOR, FlapDampedLinkState.State.DOWN);
     assertThat(backends(80)).containsExactly(OWN_EDGE);
   }
 
@@ -133,7 +133,7 @@ class ClusterSetServicePlannerTest {
 
   @Test
   void servesOwnExportAloneAndNothingAfterUnexport() {
-    set.exports = TrustedExports.NONE;
+    set.exports = TrustedServiceExports.NONE;
     set.put(exported(till(pod(BEIJING, EDGE)), 1));
     var planner = set.planner(EDGE);
     planner.forEach(_ -> {});

@@ -5,14 +5,14 @@ package io.selvedge.plan.service;
 import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.plan.service.DnsFallbackPlan.Mode;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,7 +34,7 @@ class DnsFallbackPlanTest {
     assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
     assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
 
-    fabric.link(0, DampedPeerState.State.DOWN, 0);
+    fabric.link(0, FlapDampedLinkState.State.DOWN, 0);
 
     assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
     assertThat(plan(1, Mode.CONNECTOR).addresses()).isEqualTo(DNS);
@@ -47,7 +47,7 @@ class DnsFallbackPlanTest {
         .containsExactly(gateway(2));
     assertThat(plan(1, Mode.SITE).listeners()).containsExactly(gateway(1));
 
-    fabric.link(2, DampedPeerState.State.DOWN, 0);
+    fabric.link(2, FlapDampedLinkState.State.DOWN, 0);
 
     assertThat(plan(1, Mode.SITE).redirects())
         .extracting(Redirect::server)
@@ -57,9 +57,9 @@ class DnsFallbackPlanTest {
   @Test
   void usesNoAddressThatCalicoMayGiveToPod() {
     fabric.settings(
-        new CloudNetwork(
-            CloudNetwork.Cni.CALICO, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
-        FabricDns.DEFAULT);
+        new CloudPodNetworkSettings(
+            CloudPodNetworkSettings.Cni.CALICO, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+        FabricDnsSettings.DEFAULT);
 
     assertThat(plan(1, Mode.CONNECTOR).redirects()).isEmpty();
     assertThat(plan(0, Mode.CONNECTOR).listeners()).isEmpty();
@@ -68,16 +68,16 @@ class DnsFallbackPlanTest {
   @Test
   void listensOnConnectorWithFlannel() {
     fabric.settings(
-        new CloudNetwork(
-            CloudNetwork.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
-        FabricDns.DEFAULT);
+        new CloudPodNetworkSettings(
+            CloudPodNetworkSettings.Cni.FLANNEL, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+        FabricDnsSettings.DEFAULT);
 
     assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
   }
 
   @Test
   void redirectsAddressOfKubeDns() {
-    var path = PodDnsAddresses.of(facts(1), DNS);
+    var path = NodeDnsServerAddresses.of(facts(1), DNS);
 
     assertThat(DnsFallbackPlan.of(facts(1), Mode.CONNECTOR, path).redirects())
         .extracting(Redirect::address)
@@ -102,14 +102,15 @@ class DnsFallbackPlanTest {
   }
 
   private DnsFallbackPlan plan(int node, Mode mode) {
-    return DnsFallbackPlan.of(facts(node), mode, new PodDnsAddresses(List.of(), DNS, List.of()));
+    return DnsFallbackPlan.of(
+        facts(node), mode, new NodeDnsServerAddresses(List.of(), DNS, List.of()));
   }
 
   private ServiceDnsSnapshot facts(int node) {
     var host = hostSettings().withNameServers(DNS).build();
-    var plan = Planner.plan(TestRecords.node(node), fabric.view, host);
+    var plan = NodeNetworkPlanner.plan(TestRecords.node(node), fabric.view, host);
     return new ServiceDnsSnapshot(
-        fabric.services, fabric.view, plan, fabric.links, TrustedExports.NONE);
+        fabric.services, fabric.view, plan, fabric.links, TrustedServiceExports.NONE);
   }
 
   private static IpAddress gateway(int node) {

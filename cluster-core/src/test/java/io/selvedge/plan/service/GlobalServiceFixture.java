@@ -13,20 +13,20 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
 import io.selvedge.replication.service.TrustedServiceExportReader;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestPayloads;
 import java.util.ArrayList;
@@ -54,10 +54,10 @@ public final class GlobalServiceFixture {
   public static final int EDGE = 1;
   private static final String COMMUNITY = "all";
 
-  public final Map<Subject, DampedPeerState> links = new HashMap<>();
+  public final Map<RecordSubjectId, FlapDampedLinkState> links = new HashMap<>();
   public TrustedServices services = TrustedServices.NONE;
-  public TrustedExports exports = TrustedExports.NONE;
-  public View view;
+  public TrustedServiceExports exports = TrustedServiceExports.NONE;
+  public TrustedFabricView view;
   private long sequence = 1;
 
   public GlobalServiceFixture() {
@@ -76,7 +76,7 @@ public final class GlobalServiceFixture {
       records.add(each.sign(each.authority(), profile, 1));
     }
     view =
-        View.of(
+        TrustedFabricView.of(
             records.stream().map(each -> each.decode().orElseThrow()).toList(),
             BEIJING.root().key());
     down();
@@ -106,7 +106,11 @@ public final class GlobalServiceFixture {
     replace(
         BEIJING
             .signer(node)
-            .sign(subject, new Scope.OfNode(subject), new RecordVersion(1, ++sequence), payload));
+            .sign(
+                subject,
+                new ReplicationScope.OfNode(subject),
+                new RecordVersion(1, ++sequence),
+                payload));
   }
 
   /** Lets the connector report these clusters as down, and all others as reachable. */
@@ -152,13 +156,13 @@ public final class GlobalServiceFixture {
             .signer(CONNECTOR)
             .sign(
                 ExportedEdge.subject(cluster.name(), "edge1"),
-                new Scope.OfExports(cluster.name()),
+                new ReplicationScope.OfExports(cluster.name()),
                 new RecordVersion(1, ++sequence),
                 new ExportedEdge("edge1", key, addresses, 0, null)));
   }
 
-  public void link(int node, DampedPeerState.State state) {
-    links.put(BEIJING.subject(node), new DampedPeerState(state, 0, 0));
+  public void link(int node, FlapDampedLinkState.State state) {
+    links.put(BEIJING.subject(node), new FlapDampedLinkState(state, 0, 0));
   }
 
   /** Returns the pod with the address 7 and the hostname {@code till-NODE} on a node. */
@@ -216,13 +220,14 @@ public final class GlobalServiceFixture {
   }
 
   /** Returns the exports that a node reads from the signed export of one Service. */
-  public static TrustedExports read(View view, TestCluster cluster, ServiceSpec service) {
+  public static TrustedServiceExports read(
+      TrustedFabricView view, TestCluster cluster, ServiceSpec service) {
     var record =
         cluster
             .signer(CONNECTOR)
             .sign(
                 ExportedService.subject(cluster.name(), service.id()),
-                new Scope.OfExports(cluster.name()),
+                new ReplicationScope.OfExports(cluster.name()),
                 new RecordVersion(1, 1),
                 ExportedService.of(service, service.pods()));
     return Objects.requireNonNull(
@@ -234,7 +239,7 @@ public final class GlobalServiceFixture {
     return new ServiceDnsSnapshot(
         services,
         view,
-        Planner.plan(BEIJING.subject(node), view, ServiceFixture.DEFAULTS),
+        NodeNetworkPlanner.plan(BEIJING.subject(node), view, ServiceFixture.DEFAULTS),
         links,
         exports);
   }

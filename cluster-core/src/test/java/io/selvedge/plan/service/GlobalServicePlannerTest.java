@@ -19,15 +19,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteEdgeTunnels;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
 import java.util.List;
 import java.util.Objects;
@@ -71,7 +71,7 @@ class GlobalServicePlannerTest {
 
   @Test
   void treatsAllClustersAsDownWithoutConnector() {
-    set.link(CONNECTOR, DampedPeerState.State.DOWN);
+    set.link(CONNECTOR, FlapDampedLinkState.State.DOWN);
 
     assertThat(backends(NEAREST, 80)).isEmpty();
   }
@@ -80,9 +80,10 @@ class GlobalServicePlannerTest {
   void usesEndpointsOfDirectlyReachableEdgeWithoutConnector() {
     set.export(SUZHOU, till(pod(SUZHOU, CONNECTOR), pod(SUZHOU, EDGE)));
     set.offerTunnel(SUZHOU);
-    set.link(CONNECTOR, DampedPeerState.State.DOWN);
+    set.link(CONNECTOR, FlapDampedLinkState.State.DOWN);
     assertThat(backends(NEAREST, 80)).isEmpty();
-    set.publish(EDGE, new RemoteEdgeTunnels(new TreeSet<>(Set.of(new Subject("suzhou", "edge1")))));
+    set.publish(
+        EDGE, new RemoteEdgeTunnels(new TreeSet<>(Set.of(new RecordSubjectId("suzhou", "edge1")))));
     assertThat(backends(NEAREST, 80)).containsExactly("10.102.1.7:8080");
   }
 
@@ -91,7 +92,7 @@ class GlobalServicePlannerTest {
     set.put(service("shop", NEAREST, "10.96.0.9").withPods(List.of(pod(BEIJING, EDGE))));
     assertThat(backends(NEAREST, 80)).containsExactly("10.101.0.7:8080");
 
-    set.exports = TrustedExports.NONE;
+    set.exports = TrustedServiceExports.NONE;
     assertThat(backends(NEAREST, 80)).isEmpty();
     set.put(till(pod(BEIJING, CONNECTOR)));
     assertThat(backends(NEAREST, 80)).containsExactly("10.100.0.7:8080");
@@ -163,7 +164,7 @@ class GlobalServicePlannerTest {
     assertThat(merged.ports()).extracting(Port::name).containsExactly("web", "tcp-443");
     assertThat(merged.conflicts())
         .extracting(
-            ConditionCause::reason,
+            ServiceExportConditionReason::reason,
             each ->
                 Pattern.compile("cluster (\\w+) has")
                     .matcher(each.message())

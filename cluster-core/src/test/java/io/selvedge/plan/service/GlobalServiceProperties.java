@@ -77,7 +77,7 @@ class GlobalServiceProperties {
               remote, kind == 0 || flag ? till(pod(remote, node)) : headless(pod(remote, node)));
       case 2 -> set.put(flag ? till(pod(BEIJING, node)) : ServiceSpec.tombstone("shop", "till"));
       case 3 -> set.down(flag ? new TestCluster[] {remote} : new TestCluster[0]);
-      case 4 -> set.link(node, List.of(DampedPeerState.State.values()).get(choice / 6 % 4));
+      case 4 -> set.link(node, List.of(FlapDampedLinkState.State.values()).get(choice / 6 % 4));
       case 5 ->
           set.share(
               flag ? remote : BEIJING, node == EDGE ? "edge1" : ClusterSetAdmission.CLOUD_MEMBER);

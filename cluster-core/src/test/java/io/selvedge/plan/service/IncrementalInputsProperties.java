@@ -4,13 +4,13 @@ package io.selvedge.plan.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.RandomRecordChanges;
-import io.selvedge.plan.policy.PolicyInputs;
+import io.selvedge.plan.policy.PolicyCompilerInputs;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.List;
 import java.util.Map;
@@ -38,13 +38,14 @@ class IncrementalInputsProperties {
     var changes = new RandomRecordChanges(RECORDS, NODES, seed);
     var planner = new IncrementalPlanner(Fabrics.subject(self), Fabrics.DEFAULTS);
     var view = Fabrics.view(RECORDS);
-    var before = EndpointReachabilityView.of(view, planner.next(view), Map.of(), null);
+    var before = EndpointReachabilitySnapshot.of(view, planner.next(view), Map.of(), null);
     for (int i = 0; i < CHANGES; i++) {
       view = view.update(changes.change());
       var plan = planner.next(view);
-      var now = EndpointReachabilityView.of(view, plan, Map.of(), before);
+      var now = EndpointReachabilitySnapshot.of(view, plan, Map.of(), before);
       if (now != null && before != null) {
-        var fresh = Objects.requireNonNull(EndpointReachabilityView.of(view, plan, Map.of(), null));
+        var fresh =
+            Objects.requireNonNull(EndpointReachabilitySnapshot.of(view, plan, Map.of(), null));
         var changed = now.changedNodesSince(before, view.rewrittenSince(before.view()));
         for (int node = 0; node < NODES; node++) {
           assertThat(routeTo(node, now)).isEqualTo(routeTo(node, fresh));
@@ -58,28 +59,28 @@ class IncrementalInputsProperties {
   }
 
   private static boolean isLost(
-      int node, EndpointReachabilityView before, EndpointReachabilityView now) {
+      int node, EndpointReachabilitySnapshot before, EndpointReachabilitySnapshot now) {
     return Fabrics.subject(node).equals(before.view().podCidrOwner(Fabrics.pods(node)))
-        && routeTo(node, before).reach() == EndpointReachabilityView.Reachability.TUNNEL
-        && routeTo(node, now).reach() != EndpointReachabilityView.Reachability.TUNNEL;
+        && routeTo(node, before).reach() == EndpointReachabilitySnapshot.Reachability.TUNNEL
+        && routeTo(node, now).reach() != EndpointReachabilitySnapshot.Reachability.TUNNEL;
   }
 
-  private static EndpointReachabilityView.Route routeTo(
-      int node, EndpointReachabilityView locality) {
+  private static EndpointReachabilitySnapshot.Route routeTo(
+      int node, EndpointReachabilitySnapshot locality) {
     return locality.route(Fabrics.subject(node), Fabrics.pods(node).address(5));
   }
 
   @Property(tries = 50)
   void nodesOfPoliciesEqualThoseComputedFromScratch(@ForAll long seed) {
-    Subject self = Fabrics.subject(1);
+    RecordSubjectId self = Fabrics.subject(1);
     var changes = new RandomRecordChanges(RECORDS, NODES, seed);
     var view = Fabrics.view(RECORDS);
-    var nodes = PolicyInputs.nodes(self, view, null, Map.of());
+    var nodes = PolicyCompilerInputs.nodes(self, view, null, Map.of());
     for (int i = 0; i < CHANGES; i++) {
       var earlier = view;
       view = view.update(changes.change());
-      nodes = PolicyInputs.nodes(self, view, earlier, nodes);
-      assertThat(nodes).isEqualTo(PolicyInputs.nodes(self, view, null, Map.of()));
+      nodes = PolicyCompilerInputs.nodes(self, view, earlier, nodes);
+      assertThat(nodes).isEqualTo(PolicyCompilerInputs.nodes(self, view, null, Map.of()));
       assertThat(nodes.keySet()).isEqualTo(view.grants().keySet());
     }
   }

@@ -5,10 +5,10 @@ package io.selvedge.plan.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.liveness.LatencyClassifier;
-import io.selvedge.plan.service.DampedPeerState.State;
+import io.selvedge.plan.service.FlapDampedLinkState.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.Map;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the hysteresis of link health and of latency classes. */
 class PeerHealthFlapDamperTest {
-  private static final Subject PEER = TestRecords.node(2);
+  private static final RecordSubjectId PEER = TestRecords.node(2);
   private static final IpAddress ADDRESS = TestRecords.address(2);
 
   private final PeerHealthFlapDamper damping = new PeerHealthFlapDamper();
@@ -40,7 +40,7 @@ class PeerHealthFlapDamperTest {
 
   @Test
   void reusesLinksUntilOneCanChange() {
-    var peer = new Subject("plant", "edge");
+    var peer = new RecordSubjectId("plant", "edge");
     var results = Map.of(peer, new PeerHealthFlapDamper.ProbeResult(PathHealth.DOWN, 0));
     damping.probed(results, 0);
     var links = damping.at(0);
@@ -48,7 +48,7 @@ class PeerHealthFlapDamperTest {
 
     assertThat(damping.at(PeerHealthFlapDamper.DOWN_DELAY_MILLIS - 1)).isSameAs(links);
     assertThat(damping.at(PeerHealthFlapDamper.DOWN_DELAY_MILLIS).values())
-        .extracting(DampedPeerState::state)
+        .extracting(FlapDampedLinkState::state)
         .containsExactly(State.DOWN);
   }
 

@@ -15,11 +15,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.Port;
-import io.selvedge.model.Subject;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.testing.TranslatedCluster;
@@ -38,7 +38,7 @@ class ServiceExporterTest {
 
   private final GlobalServiceFixture set = new GlobalServiceFixture();
   private final ServiceExporter exporter = new ServiceExporter(0);
-  private final Map<Subject, PeerHealthFlapDamper.ProbeResult> probes = new HashMap<>();
+  private final Map<RecordSubjectId, PeerHealthFlapDamper.ProbeResult> probes = new HashMap<>();
   private Map<String, ServiceSpec> parts = Map.of();
 
   @Test
@@ -70,7 +70,7 @@ class ServiceExporterTest {
     set.publish(EDGE, new LocalServicePods(new TreeSet<>(Set.of(gone, moved)), false));
     assertThat(addresses(LATER)).containsExactly("10.100.0.7", "10.100.1.9");
 
-    set.link(EDGE, DampedPeerState.State.DOWN);
+    set.link(EDGE, FlapDampedLinkState.State.DOWN);
     assertThat(addresses(LATER)).containsExactly("10.100.0.7");
   }
 
@@ -143,7 +143,7 @@ class ServiceExporterTest {
   @Test
   void doesNotBlameServiceForOfflineNode() {
     set.put(till(pod(BEIJING, EDGE)));
-    set.link(EDGE, DampedPeerState.State.DOWN);
+    set.link(EDGE, FlapDampedLinkState.State.DOWN);
 
     assertThat(addresses(LATER)).isEmpty();
     assertThat(exporter.warning()).isNull();
@@ -153,7 +153,7 @@ class ServiceExporterTest {
   void keepsEndpointAfterRestartUntilItsNodeHadTimeToConnect() {
     set.put(till(pod(BEIJING, EDGE)));
     set.export(BEIJING, till(pod(BEIJING, EDGE)));
-    set.link(EDGE, DampedPeerState.State.DOWN);
+    set.link(EDGE, FlapDampedLinkState.State.DOWN);
 
     assertThat(addresses(LATER - 1)).containsExactly("10.100.1.7");
     assertThat(exporter.due()).isEqualTo(LATER);
@@ -168,7 +168,7 @@ class ServiceExporterTest {
 
     probes.put(BEIJING.subject(EDGE), new PeerHealthFlapDamper.ProbeResult(PathHealth.HEALTHY, 0));
     assertThat(addresses(2)).containsExactly("10.100.1.7");
-    set.link(EDGE, DampedPeerState.State.DOWN);
+    set.link(EDGE, FlapDampedLinkState.State.DOWN);
     assertThat(addresses(3)).isEmpty();
   }
 

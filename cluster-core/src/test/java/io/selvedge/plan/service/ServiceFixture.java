@@ -8,23 +8,23 @@ import static io.selvedge.replication.gossip.TestRecords.FABRIC;
 import static io.selvedge.replication.gossip.TestRecords.FIRST;
 import static io.selvedge.replication.gossip.TestRecords.node;
 
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.gossip.TestRecords;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -46,32 +46,32 @@ public final class ServiceFixture {
   static final HostNetworkSettings DEFAULTS =
       hostSettings().withNameServers(List.of(IpAddress.parse("192.0.2.53"))).build();
 
-  final Map<Subject, DampedPeerState> links = new HashMap<>();
+  final Map<RecordSubjectId, FlapDampedLinkState> links = new HashMap<>();
   TrustedServices services = TrustedServices.NONE;
-  View view;
+  TrustedFabricView view;
   private long sequence;
 
   public ServiceFixture() {
-    this(TestRecords.settings("beijing"), CloudToEdgeAccess.PODS_ONLY);
+    this(TestRecords.settings("beijing"), CloudToEdgeAccessSettings.PODS_ONLY);
   }
 
   /** Creates the fixture with other settings, and with the given cloud access for node 1. */
-  ServiceFixture(Payload.FabricSettings settings, CloudToEdgeAccess access) {
+  ServiceFixture(Payload.FabricSettings settings, CloudToEdgeAccessSettings access) {
     var records =
         new ArrayList<>(
             List.of(
                 TestRecords.trusted(FIRST),
                 TestRecords.writtenBy(
-                    FIRST, new Subject("beijing", "settings"), FABRIC, settings)));
+                    FIRST, new RecordSubjectId("beijing", "settings"), FABRIC, settings)));
     for (int number : NODES) {
-      var grant = grant(number, number == 1 ? access : CloudToEdgeAccess.PODS_ONLY);
+      var grant = grant(number, number == 1 ? access : CloudToEdgeAccessSettings.PODS_ONLY);
       records.add(TestRecords.granted(FIRST, number, grant));
     }
-    view = View.of(records, TestRecords.ROOT);
+    view = TrustedFabricView.of(records, TestRecords.ROOT);
     community(1, 2, 16, 17, 18);
   }
 
-  private static Payload.NodeGrant grant(int number, CloudToEdgeAccess access) {
+  private static Payload.NodeGrant grant(int number, CloudToEdgeAccessSettings access) {
     var plain = TestRecords.grant(number);
     return new Payload.NodeGrant(
         plain.name(),
@@ -91,11 +91,11 @@ public final class ServiceFixture {
   }
 
   /** Replaces the DNS settings of the fabric. */
-  public void dns(FabricDns dns) {
-    settings(CloudNetwork.NONE, dns);
+  public void dns(FabricDnsSettings dns) {
+    settings(CloudPodNetworkSettings.NONE, dns);
   }
 
-  void settings(CloudNetwork cloud, FabricDns dns) {
+  void settings(CloudPodNetworkSettings cloud, FabricDnsSettings dns) {
     var old = TestRecords.settings("beijing");
     var settings =
         new Payload.FabricSettings(
@@ -111,19 +111,23 @@ public final class ServiceFixture {
             false);
     var stored = new ArrayList<>(view.stored(FABRIC));
     stored.removeIf(record -> record.payload().type().equals(settings.type()));
-    stored.add(TestRecords.writtenBy(FIRST, new Subject("beijing", "settings"), FABRIC, settings));
+    stored.add(
+        TestRecords.writtenBy(FIRST, new RecordSubjectId("beijing", "settings"), FABRIC, settings));
     view = view.update(Map.of(FABRIC, stored));
   }
 
   void community(Integer... members) {
-    var scope = new Scope.OfCommunity("line");
+    var scope = new ReplicationScope.OfCommunity("line");
     view =
         view.update(
             Map.of(
                 scope,
                 List.of(
                     TestRecords.writtenBy(
-                        FIRST, new Subject("beijing", "line"), scope, TestRecords.line(members)))));
+                        FIRST,
+                        new RecordSubjectId("beijing", "line"),
+                        scope,
+                        TestRecords.line(members)))));
   }
 
   /** Publishes a record of a node about itself, replacing any earlier record of the same type. */
@@ -144,8 +148,8 @@ public final class ServiceFixture {
     return new LocalServicePods.Entry(TILL, pod, IpAddress.parse(address), claim, 0, false);
   }
 
-  public void link(int number, DampedPeerState.State state, int distance) {
-    links.put(node(number), new DampedPeerState(state, distance, 0));
+  public void link(int number, FlapDampedLinkState.State state, int distance) {
+    links.put(node(number), new FlapDampedLinkState(state, distance, 0));
   }
 
   /** Returns the pod {@code till-N} on node N. */
@@ -196,15 +200,20 @@ public final class ServiceFixture {
 
   public ServiceDnsSnapshot facts() {
     return new ServiceDnsSnapshot(
-        services, view, Planner.plan(node(1), view, DEFAULTS), links, TrustedExports.NONE);
+        services,
+        view,
+        NodeNetworkPlanner.plan(node(1), view, DEFAULTS),
+        links,
+        TrustedServiceExports.NONE);
   }
 
-  EndpointReachabilityView locality() {
+  EndpointReachabilitySnapshot locality() {
     return Objects.requireNonNull(
-        EndpointReachabilityView.of(view, Planner.plan(node(1), view, DEFAULTS), links, null));
+        EndpointReachabilitySnapshot.of(
+            view, NodeNetworkPlanner.plan(node(1), view, DEFAULTS), links, null));
   }
 
-  ServicePlanner planner(ServiceSpec service) {
+  ServiceLoadBalancingPlanner planner(ServiceSpec service) {
     putService(service);
     return Objects.requireNonNull(
         new ServiceFrontendPlanner(services, locality()).planner(service.id()));

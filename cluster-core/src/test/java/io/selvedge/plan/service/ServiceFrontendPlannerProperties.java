@@ -56,7 +56,7 @@ class ServiceFrontendPlannerProperties {
       case 0 ->
           fixture.link(
               node,
-              List.of(DampedPeerState.State.values()).get(random.nextInt(4)),
+              List.of(FlapDampedLinkState.State.values()).get(random.nextInt(4)),
               random.nextInt(4));
       case 1 ->
           fixture.community(

@@ -5,9 +5,9 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage.ScopeDigests;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ class CatchingUpTest {
   private static final NeighbourInfo AUTHORITY_INFO =
       new NeighbourInfo("s0", GossipRateLimitTier.AUTHORITY);
   private final TestGossip authority =
-      new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+      new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
   private int latest = 2;
 
   /**
@@ -53,8 +53,8 @@ class CatchingUpTest {
     var other =
         new TestGossip(
             rateClass == GossipRateLimitTier.EDGE
-                ? ScopeSubscriptions.of(Scope.OfService.SHARDS)
-                : ScopeSubscriptions.ALL,
+                ? ReplicationSubscriptions.of(ReplicationScope.OfService.SHARDS)
+                : ReplicationSubscriptions.ALL,
             GossipSettings.DEFAULT,
             2);
     other.on(records(rateClass, stored, 1));
@@ -62,7 +62,7 @@ class CatchingUpTest {
     authority.on(records(rateClass, changed, 2));
     authority.addNeighbour(1, new NeighbourInfo("s1", rateClass));
     other.on(
-        new Gossip.NeighboursChanged(
+        new GossipStateMachine.NeighboursChanged(
             "s1", rateClass, new TreeMap<>(Map.of(TestGossip.peer(1), AUTHORITY_INFO))));
 
     assertConverges(rateClass, other, keepsChanging, maxSeconds);
@@ -71,14 +71,18 @@ class CatchingUpTest {
   @Test
   void convergesAfterEdgeExhaustsResponseBudget() {
     var edge =
-        new TestGossip(ScopeSubscriptions.of(Scope.OfService.SHARDS), GossipSettings.DEFAULT, 2);
+        new TestGossip(
+            ReplicationSubscriptions.of(ReplicationScope.OfService.SHARDS),
+            GossipSettings.DEFAULT,
+            2);
     authority.on(records(GossipRateLimitTier.EDGE, 3_000, 1));
     authority.on(records(GossipRateLimitTier.EDGE, 100, 2));
     edge.on(records(GossipRateLimitTier.EDGE, 3_000, 1));
     edge.on(records(GossipRateLimitTier.EDGE, 20, 3));
     authority.addNeighbour(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
     authority.receive(
-        TestGossip.peer(1), TestGossip.interests(Scope.OfService.SHARDS.toArray(Scope[]::new)));
+        TestGossip.peer(1),
+        TestGossip.interests(ReplicationScope.OfService.SHARDS.toArray(ReplicationScope[]::new)));
     int answered = 0;
     for (int tick = 0; tick < 400; tick++) {
       answered =
@@ -130,24 +134,25 @@ class CatchingUpTest {
         .count();
   }
 
-  private static List<Gossip.Effect> deliver(List<Gossip.Effect> effects, TestGossip to) {
+  private static List<GossipStateMachine.Effect> deliver(
+      List<GossipStateMachine.Effect> effects, TestGossip to) {
     return effects.stream()
         .flatMap(effect ->
-            effect instanceof Gossip.Send(_, var message)
+            effect instanceof GossipStateMachine.Send(_, var message)
                 ? to.receive(TestGossip.peer(1), message).stream()
                 : Stream.empty())
         .toList();
   }
 
-  private static Gossip.RecordsPublished records(
+  private static GossipStateMachine.RecordsPublished records(
       GossipRateLimitTier rateClass, int count, int version) {
-    return new Gossip.RecordsPublished(
+    return new GossipStateMachine.RecordsPublished(
         IntStream.range(0, count)
             .mapToObj(number ->
                 TestGossip.record(
                     rateClass == GossipRateLimitTier.EDGE
-                        ? Scope.OfService.of("shop/s" + number)
-                        : new Scope.OfNode(TestGossip.peer(number)),
+                        ? ReplicationScope.OfService.of("shop/s" + number)
+                        : new ReplicationScope.OfNode(TestGossip.peer(number)),
                     1,
                     TestGossip.peer(number),
                     version,

@@ -8,9 +8,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.RecordCodec;
 import java.time.Duration;
@@ -62,15 +62,16 @@ class CommunitySimulation {
   }
 
   private void build() {
-    var scopes = new ArrayList<Scope>();
-    scopes.add(new Scope.Fabric());
+    var scopes = new ArrayList<ReplicationScope>();
+    scopes.add(new ReplicationScope.Fabric());
     for (int i = 0; i < MEMBERS; i++) {
-      scopes.add(new Scope.OfNode(TestGossip.peer(i)));
+      scopes.add(new ReplicationScope.OfNode(TestGossip.peer(i)));
     }
     var cloudNodes =
-        List.of(network.add(ScopeSubscriptions.ALL), network.add(ScopeSubscriptions.ALL));
+        List.of(
+            network.add(ReplicationSubscriptions.ALL), network.add(ReplicationSubscriptions.ALL));
     for (int i = 0; i < MEMBERS; i++) {
-      var edge = network.add(ScopeSubscriptions.of(scopes));
+      var edge = network.add(ReplicationSubscriptions.of(scopes));
       edge.site = "s" + i % 10;
       edges.add(edge);
     }
@@ -89,7 +90,7 @@ class CommunitySimulation {
             RecordType.ENDPOINT,
             node.id,
             node.signer.key(),
-            new Scope.OfNode(TestGossip.peer(edges.indexOf(node))),
+            new ReplicationScope.OfNode(TestGossip.peer(edges.indexOf(node))),
             new RecordVersion(0, version));
     var body = RecordCodec.body(header, Bytes.of(new byte[60]));
     return new SignedRecord(header, body, UNSIGNED);

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.FloodLimits;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.BucketDigests;
 import io.selvedge.wire.GossipMessage.Pull;
@@ -58,7 +58,7 @@ class FloodTest {
   private static final long MAX_ALLOCATION_PER_TICK = 48 << 20;
 
   private final TestGossip cloudNode =
-      new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+      new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
 
   /**
    * A flood of one message type. Messages that make the connector scan all its records are
@@ -76,7 +76,7 @@ class FloodTest {
         new Flood(
             "summaries",
             MESSAGES,
-            i -> new Summary(ReplicatedScopes.ALL, ReplicatedScopes.ALL, hash(i))),
+            i -> new Summary(ReplicationScopeTracker.ALL, ReplicationScopeTracker.ALL, hash(i))),
         new Flood("interests", MESSAGES, FloodTest::interests),
         new Flood("buckets", MESSAGES, i -> new BucketDigests(null, 10, i % 1_000, longs(i))),
         new Flood("many buckets", 3, i -> new BucketDigests(null, 10, 0, everyOther(i))),
@@ -96,7 +96,7 @@ class FloodTest {
       records.add(record(node));
       records.add(TestGossip.record(1, "s" + node, node, RecordType.REVOCATION, 40));
     }
-    cloudNode.on(new Gossip.RecordsPublished(records));
+    cloudNode.on(new GossipStateMachine.RecordsPublished(records));
     cloudNode.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.AUTHORITY));
   }
 
@@ -142,12 +142,14 @@ class FloodTest {
   void budgetDoesNotGrowWithOtherScopesOrReconnects() {
     var connector = connectorWith(20);
     connector.on(
-        new Gossip.RecordsPublished(IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
+        new GossipStateMachine.RecordsPublished(
+            IntStream.range(0, NODES).mapToObj(i -> record(i)).toList()));
     var request = new VersionListing(TestGossip.FABRIC, null, null, List.of());
     IntSupplier afterReconnect =
         () -> {
           connector.on(
-              new Gossip.NeighboursChanged("s0", GossipRateLimitTier.AUTHORITY, new TreeMap<>()));
+              new GossipStateMachine.NeighboursChanged(
+                  "s0", GossipRateLimitTier.AUTHORITY, new TreeMap<>()));
           connector.addSubscriber(1, new NeighbourInfo("s1", GossipRateLimitTier.EDGE));
           return responses(connector, request) + responses(connector, request);
         };
@@ -175,9 +177,9 @@ class FloodTest {
    * subscribes to them.
    */
   private static TestGossip connectorWith(int records) {
-    var connector = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+    var connector = new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
     connector.on(
-        new Gossip.RecordsPublished(
+        new GossipStateMachine.RecordsPublished(
             IntStream.range(0, records)
                 .mapToObj(i -> TestGossip.record(1, "s" + i, 2, RecordType.ENDPOINT, 900))
                 .toList()));
@@ -197,16 +199,18 @@ class FloodTest {
     return pushes(effects);
   }
 
-  private static int pushes(List<Gossip.Effect> effects) {
+  private static int pushes(List<GossipStateMachine.Effect> effects) {
     return (int)
-        effects.stream().filter(effect -> effect instanceof Gossip.Send(_, Push _)).count();
+        effects.stream()
+            .filter(effect -> effect instanceof GossipStateMachine.Send(_, Push _))
+            .count();
   }
 
   @Test
   void edgeStaysBelowFloodLimitOfCloudNode() {
     var edge =
         new TestGossip(
-            ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+            ReplicationSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
     edge.addSubscriber(1, AUTHORITY_INFO);
 
     assertSendsNoFlood(edge);
@@ -214,10 +218,10 @@ class FloodTest {
 
   @Test
   void cloudAgentStaysBelowFloodLimitOfCloudNode() {
-    var agent = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+    var agent = new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
     agent.addSubscriber(1, AUTHORITY_INFO);
     agent.on(
-        new Gossip.NeighboursChanged(
+        new GossipStateMachine.NeighboursChanged(
             "s0",
             GossipRateLimitTier.AGENT,
             new TreeMap<>(Map.of(TestGossip.peer(1), AUTHORITY_INFO))));
@@ -227,13 +231,13 @@ class FloodTest {
 
   @Test
   void cloudAgentForwardsOnlyRevocationsBetweenCloudNodes() {
-    var agent = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+    var agent = new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
     agent.addSubscriber(1, AUTHORITY_INFO);
     agent.addSubscriber(2, AUTHORITY_INFO);
     var cloudNodes =
         new TreeMap<>(
             Map.of(TestGossip.peer(1), AUTHORITY_INFO, TestGossip.peer(2), AUTHORITY_INFO));
-    agent.on(new Gossip.NeighboursChanged("s0", GossipRateLimitTier.AGENT, cloudNodes));
+    agent.on(new GossipStateMachine.NeighboursChanged("s0", GossipRateLimitTier.AGENT, cloudNodes));
     var update = TestGossip.record(1, 1);
     var revocation = TestGossip.record(1, "gone", 1, RecordType.REVOCATION, 100);
 
@@ -244,11 +248,11 @@ class FloodTest {
 
   @Test
   void connectorLimitsForwardingToKeepBudgetForOwnRecords() {
-    var connector = new TestGossip(ScopeSubscriptions.ALL, GossipSettings.DEFAULT, 1);
+    var connector = new TestGossip(ReplicationSubscriptions.ALL, GossipSettings.DEFAULT, 1);
     connector.addSubscriber(1, AUTHORITY_INFO);
     connector.addSubscriber(2, AUTHORITY_INFO);
     connector.on(
-        new Gossip.NeighboursChanged(
+        new GossipStateMachine.NeighboursChanged(
             "s0",
             GossipRateLimitTier.CONNECTOR,
             new TreeMap<>(
@@ -260,7 +264,9 @@ class FloodTest {
                 .sum())
         .isBetween(16, FloodLimits.PEAK_SEND.burst() / 2);
     var own = TestGossip.record(0, 1);
-    assertThat(TestGossip.receiversOf(own, connector.on(new Gossip.RecordsPublished(List.of(own)))))
+    assertThat(
+            TestGossip.receiversOf(
+                own, connector.on(new GossipStateMachine.RecordsPublished(List.of(own)))))
         .contains(TestGossip.peer(2));
   }
 
@@ -268,8 +274,8 @@ class FloodTest {
   void limitsSignatureChecksForGarbageRecords() {
     var connector = connectorWith(1);
     var garbage = TestGossip.record(2, 1);
-    connector.on(new Gossip.GarbageRecordsFound(List.of(), garbage::equals));
-    Supplier<List<RejectionReason>> flood =
+    connector.on(new GossipStateMachine.GarbageRecordsFound(List.of(), garbage::equals));
+    Supplier<List<GossipRejectionReason>> flood =
         () ->
             TestGossip.rejections(
                 connector.push(
@@ -277,18 +283,19 @@ class FloodTest {
                     Collections.nCopies(1_000, garbage).toArray(SignedRecord[]::new)));
 
     assertThat(flood.get())
-        .filteredOn(RejectionReason.DELETED::equals)
+        .filteredOn(GossipRejectionReason.DELETED::equals)
         .hasSize(FloodLimits.OBSOLETE_RECORDS.burst());
     connector.tick();
     assertThat(flood.get())
-        .filteredOn(RejectionReason.DELETED::equals)
+        .filteredOn(GossipRejectionReason.DELETED::equals)
         .hasSize(FloodLimits.OBSOLETE_RECORDS.tokens() / 2);
   }
 
   @Test
   void edgeForwardsOnlyLimitedBurstOfServiceRecords() {
-    var shard = Scope.OfService.SHARDS.getFirst();
-    var edge = new TestGossip(ScopeSubscriptions.of(List.of(shard)), GossipSettings.DEFAULT, 1);
+    var shard = ReplicationScope.OfService.SHARDS.getFirst();
+    var edge =
+        new TestGossip(ReplicationSubscriptions.of(List.of(shard)), GossipSettings.DEFAULT, 1);
     edge.addSubscriber(1, AUTHORITY_INFO);
     edge.addNeighbour(2, new NeighbourInfo("s0", GossipRateLimitTier.EDGE));
     edge.receive(TestGossip.peer(2), TestGossip.interests(shard));
@@ -309,14 +316,14 @@ class FloodTest {
   @Test
   void pushesNewlySubscribedScopesOnlyWhenFew() {
     cloudNode.addSubscriber(2, new NeighbourInfo("s2", GossipRateLimitTier.EDGE));
-    IntFunction<List<Gossip.Effect>> subscribe =
+    IntFunction<List<GossipStateMachine.Effect>> subscribe =
         nodes ->
             cloudNode.receive(
                 TestGossip.peer(2),
                 TestGossip.interests(
                     IntStream.range(0, nodes)
                         .mapToObj(node -> record(node).scope())
-                        .toArray(Scope[]::new)));
+                        .toArray(ReplicationScope[]::new)));
 
     assertThat(TestGossip.receiversOf(record(0), subscribe.apply(1)))
         .containsExactly(TestGossip.peer(2));
@@ -329,7 +336,7 @@ class FloodTest {
         IntStream.range(0, 60)
             .mapToObj(i -> TestGossip.record(1, "s" + i, 1, RecordType.ENDPOINT, 900))
             .toList();
-    node.on(new Gossip.RecordsPublished(large));
+    node.on(new GossipStateMachine.RecordsPublished(large));
     int seconds = 300;
 
     long sent = 0;
@@ -341,7 +348,7 @@ class FloodTest {
                       TestGossip.peer(1),
                       new VersionListing(TestGossip.FABRIC, null, null, List.of())))
               .flatMap(List::stream)
-              .filter(Gossip.Send.class::isInstance)
+              .filter(GossipStateMachine.Send.class::isInstance)
               .count();
       assertThat(sent)
           .isLessThanOrEqualTo(
@@ -362,18 +369,19 @@ class FloodTest {
       var effects = cloudNode.receive(TestGossip.peer(1), message);
       boolean deferred = message instanceof BucketDigests && effects.isEmpty();
       processed +=
-          deferred || TestGossip.rejections(effects).contains(RejectionReason.RATE) ? 0 : 1;
+          deferred || TestGossip.rejections(effects).contains(GossipRejectionReason.RATE) ? 0 : 1;
     }
     return processed;
   }
 
   private static SignedRecord record(int node) {
     var subject = TestGossip.peer(node);
-    return TestGossip.record(new Scope.OfNode(subject), 2, subject, 1, RecordType.ENDPOINT, 200);
+    return TestGossip.record(
+        new ReplicationScope.OfNode(subject), 2, subject, 1, RecordType.ENDPOINT, 200);
   }
 
   private static GossipMessage interests(int number) {
-    return TestGossip.interests(new Scope.Site("s" + number));
+    return TestGossip.interests(new ReplicationScope.Site("s" + number));
   }
 
   private static Bytes everyOther(int number) {

@@ -8,7 +8,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.RecordCodec;
@@ -62,7 +62,7 @@ class FootprintTest {
             RecordType.ENDPOINT,
             TestGossip.peer(number),
             TestGossip.writer(number % SCOPES),
-            new Scope.OfNode(node),
+            new ReplicationScope.OfNode(node),
             new RecordVersion(0, number));
     return new SignedRecord(header, RecordCodec.body(header, Bytes.of(new byte[200])), UNSIGNED);
   }

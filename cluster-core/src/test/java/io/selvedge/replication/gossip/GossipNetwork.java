@@ -5,13 +5,13 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
@@ -41,7 +41,7 @@ final class GossipNetwork {
 
   final List<Node> nodes = new ArrayList<>();
   final List<GossipMessage> sent = new ArrayList<>();
-  final List<Gossip.InputRejected> rejected = new ArrayList<>();
+  final List<GossipStateMachine.InputRejected> rejected = new ArrayList<>();
 
   private final Predicate<SignedRecord> verifier;
   private final Random random;
@@ -60,63 +60,63 @@ final class GossipNetwork {
 
   /** A simulated node and the set of nodes that it can reach. */
   final class Node {
-    final Subject id;
+    final RecordSubjectId id;
     final RecordSigner signer;
-    final Gossip gossip;
-    final TreeSet<Subject> reachable = new TreeSet<>();
+    final GossipStateMachine gossip;
+    final TreeSet<RecordSubjectId> reachable = new TreeSet<>();
     final List<SignedRecord> stored = new ArrayList<>();
     final List<SignedRecord> dropped = new ArrayList<>();
-    final List<Gossip.OwnVersionConflict> ahead = new ArrayList<>();
+    final List<GossipStateMachine.OwnVersionConflict> ahead = new ArrayList<>();
     private final Map<Bytes, SignedRecord> disk = new HashMap<>();
-    ScopeSubscriptions subscriptions = ScopeSubscriptions.NONE;
+    ReplicationSubscriptions subscriptions = ReplicationSubscriptions.NONE;
     String site = "plant-a";
 
     Node(int index) {
-      id = new Subject("beijing", "n" + index);
+      id = new RecordSubjectId("beijing", "n" + index);
       signer = TestKeys.signer(index);
       gossip =
-          new Gossip(
+          new GossipStateMachine(
               Set.of(signer.key()),
               new IndexedRecordSet(disk::get),
               verifier,
               GossipSettings.DEFAULT);
-      on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
+      on(new GossipStateMachine.QuotasChanged(_ -> RecordQuota.AUTHORITY));
     }
 
     void publish(SignedRecord record) {
-      on(new Gossip.RecordsPublished(List.of(record)));
+      on(new GossipStateMachine.RecordsPublished(List.of(record)));
     }
 
-    void subscribe(ScopeSubscriptions updated) {
+    void subscribe(ReplicationSubscriptions updated) {
       subscriptions = updated;
-      on(new Gossip.SubscriptionsChanged(updated));
+      on(new GossipStateMachine.SubscriptionsChanged(updated));
     }
 
     /** Notifies the gossip protocol of the node's current neighbours. */
     void updateNeighbours() {
-      var live = new TreeMap<Subject, Gossip.NeighbourInfo>();
+      var live = new TreeMap<RecordSubjectId, GossipStateMachine.NeighbourInfo>();
       for (var node : nodes) {
         if (reachable.contains(node.id)) {
 
-          live.put(node.id, new Gossip.NeighbourInfo(node.site, node.rateClass()));
+          live.put(node.id, new GossipStateMachine.NeighbourInfo(node.site, node.rateClass()));
         }
       }
-      on(new Gossip.NeighboursChanged(site, rateClass(), live));
+      on(new GossipStateMachine.NeighboursChanged(site, rateClass(), live));
     }
 
     private GossipRateLimitTier rateClass() {
       return subscriptions.all() ? GossipRateLimitTier.AUTHORITY : GossipRateLimitTier.EDGE;
     }
 
-    void on(Gossip.Input input) {
+    void on(GossipStateMachine.Input input) {
       for (var effect : gossip.on(input, now, random)) {
         switch (effect) {
-          case Gossip.Send(var to, var message) -> send(this, to, message);
-          case Gossip.RecordsStored(var records) -> store(records);
-          case Gossip.RecordsDropped(var records) -> dropped.addAll(records);
-          case Gossip.CorruptionDetected _ -> {}
-          case Gossip.InputRejected rejection -> rejected.add(rejection);
-          case Gossip.OwnVersionConflict self -> ahead.add(self);
+          case GossipStateMachine.Send(var to, var message) -> send(this, to, message);
+          case GossipStateMachine.RecordsStored(var records) -> store(records);
+          case GossipStateMachine.RecordsDropped(var records) -> dropped.addAll(records);
+          case GossipStateMachine.CorruptionDetected _ -> {}
+          case GossipStateMachine.InputRejected rejection -> rejected.add(rejection);
+          case GossipStateMachine.OwnVersionConflict self -> ahead.add(self);
         }
       }
     }
@@ -132,21 +132,21 @@ final class GossipNetwork {
       gossip.records().evictBodies();
     }
 
-    boolean subscribesTo(Scope scope) {
+    boolean subscribesTo(ReplicationScope scope) {
       return subscriptions.covers(scope);
     }
   }
 
   private record Event(Instant at, long number, Runnable action) {}
 
-  Node addWithoutTicks(ScopeSubscriptions subscriptions) {
+  Node addWithoutTicks(ReplicationSubscriptions subscriptions) {
     var node = new Node(nodes.size());
     nodes.add(node);
     node.subscribe(subscriptions);
     return node;
   }
 
-  Node add(ScopeSubscriptions subscriptions) {
+  Node add(ReplicationSubscriptions subscriptions) {
     var node = addWithoutTicks(subscriptions);
     schedule(Duration.ofMillis(random.nextLong(TICK.toMillis())), () -> tick(node));
     return node;
@@ -197,7 +197,7 @@ final class GossipNetwork {
 
   /** Returns whether each scope has the same records on all nodes that subscribe to it. */
   boolean converged() {
-    var scopes = new TreeSet<Scope>();
+    var scopes = new TreeSet<ReplicationScope>();
     nodes.forEach(node -> scopes.addAll(node.gossip.records().scopes()));
     return scopes.stream()
         .allMatch(scope ->
@@ -210,11 +210,11 @@ final class GossipNetwork {
   }
 
   private void tick(Node node) {
-    node.on(new Gossip.Tick());
+    node.on(new GossipStateMachine.Tick());
     schedule(TICK, () -> tick(node));
   }
 
-  private void send(Node from, Subject to, GossipMessage message) {
+  private void send(Node from, RecordSubjectId to, GossipMessage message) {
     var receiver = nodes.stream().filter(node -> node.id.equals(to)).findFirst().orElseThrow();
     sent.add(message);
     var bytes = GossipCodec.encode(message);
@@ -231,7 +231,7 @@ final class GossipNetwork {
   private void deliver(Node from, Node to, Bytes bytes) {
     if (to.reachable.contains(from.id)) {
       try {
-        to.on(new Gossip.MessageReceived(from.id, GossipCodec.decode(bytes)));
+        to.on(new GossipStateMachine.MessageReceived(from.id, GossipCodec.decode(bytes)));
       } catch (MalformedRecordException impossible) {
         throw new AssertionError(impossible);
       }
@@ -241,16 +241,16 @@ final class GossipNetwork {
   private static void checkInvariants(Node receiver, GossipMessage message, Bytes bytes) {
     int size = bytes.size() + SignedDatagram.OVERHEAD;
     if (message instanceof GossipMessage.Push(var pushed)) {
-      assertThat(size <= MessageSplitter.TARGET_SIZE || pushed.size() == 1)
+      assertThat(size <= GossipMessageSplitter.TARGET_SIZE || pushed.size() == 1)
           .as("%d bytes", size)
           .isTrue();
       pushed.forEach(record -> assertThat(receiver.subscribesTo(scope(record))).isTrue());
     } else {
-      assertThat(size).isLessThanOrEqualTo(MessageSplitter.TARGET_SIZE);
+      assertThat(size).isLessThanOrEqualTo(GossipMessageSplitter.TARGET_SIZE);
     }
   }
 
-  private static Scope scope(Bytes record) {
+  private static ReplicationScope scope(Bytes record) {
     try {
       return SignedRecord.parse(record).scope();
     } catch (MalformedRecordException impossible) {

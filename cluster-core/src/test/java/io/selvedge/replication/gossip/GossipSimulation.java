@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.RecordCodec;
 import java.time.Duration;
 import java.util.List;
@@ -27,13 +27,13 @@ import net.jqwik.api.Property;
 class GossipSimulation {
   private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(60);
 
-  private static final List<Scope> SCOPES =
+  private static final List<ReplicationScope> SCOPES =
       List.of(
-          new Scope.Fabric(),
-          new Scope.Site("a"),
-          new Scope.Site("b"),
-          new Scope.OfCommunity("c"),
-          new Scope.OfNode(new Subject("beijing", "n1")));
+          new ReplicationScope.Fabric(),
+          new ReplicationScope.Site("a"),
+          new ReplicationScope.Site("b"),
+          new ReplicationScope.OfCommunity("c"),
+          new ReplicationScope.OfNode(new RecordSubjectId("beijing", "n1")));
 
   private static final Bytes UNSIGNED = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
 
@@ -41,7 +41,7 @@ class GossipSimulation {
   void nodesConvergeAfterFaultsStop(@ForAll long seed) {
     var random = new Random(seed);
     var network = new GossipNetwork(seed, _ -> true);
-    var connector = network.add(ScopeSubscriptions.ALL);
+    var connector = network.add(ReplicationSubscriptions.ALL);
     int size = 3 + random.nextInt(10);
     while (network.nodes.size() < size) {
       network.add(subscriptions(random)).site = "s" + random.nextInt(3);
@@ -94,26 +94,31 @@ class GossipSimulation {
   }
 
   private static SignedRecord record(
-      GossipNetwork.Node node, Scope scope, int slot, int version, int size, Random random) {
+      GossipNetwork.Node node,
+      ReplicationScope scope,
+      int slot,
+      int version,
+      int size,
+      Random random) {
     byte[] payload = new byte[size];
     random.nextBytes(payload);
     var header =
         new RecordHeader(
             new RecordType(1 + random.nextInt(7)),
-            new Subject("beijing", "s" + slot),
+            new RecordSubjectId("beijing", "s" + slot),
             node.signer.key(),
             scope,
             new RecordVersion(0, version));
     return new SignedRecord(header, RecordCodec.body(header, Bytes.of(payload)), UNSIGNED);
   }
 
-  private static ScopeSubscriptions subscriptions(Random random) {
+  private static ReplicationSubscriptions subscriptions(Random random) {
     if (random.nextInt(4) == 0) {
-      return ScopeSubscriptions.ALL;
+      return ReplicationSubscriptions.ALL;
     }
-    var scopes = new TreeSet<Scope>(SCOPES.subList(0, 1));
+    var scopes = new TreeSet<ReplicationScope>(SCOPES.subList(0, 1));
     SCOPES.stream().filter(_ -> random.nextBoolean()).forEach(scopes::add);
-    return ScopeSubscriptions.of(scopes);
+    return ReplicationSubscriptions.of(scopes);
   }
 
   private static GossipNetwork.Node any(GossipNetwork network, Random random) {

@@ -4,10 +4,10 @@ package io.selvedge.replication.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.util.Collection;
@@ -21,15 +21,15 @@ import net.jqwik.api.Property;
 /** Tests which neighbours receive an immediate push of a new record. */
 class GossipTargetSelectorTest {
   private static final int SITES = GossipTargetSelector.MAX_BROADCAST / 5;
-  private static final ScopeSubscriptions FABRIC_ONLY =
-      ScopeSubscriptions.of(List.of(TestGossip.FABRIC));
+  private static final ReplicationSubscriptions FABRIC_ONLY =
+      ReplicationSubscriptions.of(List.of(TestGossip.FABRIC));
 
   /** The defaults, with a total budget that lets hundreds of neighbours connect in one instant. */
   private static final GossipSettings SETTINGS =
       new GossipSettings(
           Duration.ofMillis(500), 64 << 10, 16 << 20, 4_096, 4_096, 256L << 20, 4, 2, 1_024);
 
-  private final Map<Subject, NeighbourInfo> neighbours = new HashMap<>();
+  private final Map<RecordSubjectId, NeighbourInfo> neighbours = new HashMap<>();
 
   @Property(tries = 50)
   void edgePushesToOwnSiteCloudNodeAndOtherSites(@ForAll long seed) {
@@ -37,7 +37,8 @@ class GossipTargetSelectorTest {
     var record = TestGossip.record(0, 1);
 
     var receivers =
-        TestGossip.receiversOf(record, edge.on(new Gossip.RecordsPublished(List.of(record))));
+        TestGossip.receiversOf(
+            record, edge.on(new GossipStateMachine.RecordsPublished(List.of(record))));
 
     assertThat(receivers).hasSize(4).doesNotHaveDuplicates();
     assertThat(countCloudNodes(receivers)).isEqualTo(1);
@@ -47,13 +48,13 @@ class GossipTargetSelectorTest {
   @Property(tries = 20)
   void writerAndCloudNodePushToAllOfFewSubscribers(@ForAll long seed) {
     var record = TestGossip.record(0, 1);
-    var publish = new Gossip.RecordsPublished(List.of(record));
+    var publish = new GossipStateMachine.RecordsPublished(List.of(record));
     int subscribers = 5 * 40 + 3;
     var edge = withNeighbours(FABRIC_ONLY, seed, 40);
     assertThat(TestGossip.receiversOf(record, edge.on(publish)))
         .hasSize(subscribers)
         .doesNotHaveDuplicates();
-    var cloudNode = withNeighbours(ScopeSubscriptions.ALL, seed, 40);
+    var cloudNode = withNeighbours(ReplicationSubscriptions.ALL, seed, 40);
     assertThat(TestGossip.receiversOf(record, cloudNode.push(TestGossip.peer(1), record)))
         .hasSize(subscribers - 1)
         .doesNotContain(TestGossip.peer(1));
@@ -66,26 +67,27 @@ class GossipTargetSelectorTest {
   @Property(tries = 50)
   void pushesRevocationToTwiceAsManyNeighbours(@ForAll long seed) {
     var revocation = TestGossip.record(0, "x", 1, RecordType.REVOCATION, 50);
-    var publish = new Gossip.RecordsPublished(List.of(revocation));
+    var publish = new GossipStateMachine.RecordsPublished(List.of(revocation));
 
     assertThat(TestGossip.receiversOf(revocation, withNeighbours(FABRIC_ONLY, seed).on(publish)))
         .hasSize(8);
     var fromCloudNode =
         TestGossip.receiversOf(
-            revocation, withNeighbours(ScopeSubscriptions.ALL, seed).on(publish));
+            revocation, withNeighbours(ReplicationSubscriptions.ALL, seed).on(publish));
     assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 4L);
   }
 
   @Property(tries = 5)
   void cloudNodePushesRevocationBeforeNeighboursHaveAnnouncedTheirScopes(@ForAll long seed) {
-    var cloudNode = new TestGossip(ScopeSubscriptions.ALL, SETTINGS, seed);
+    var cloudNode = new TestGossip(ReplicationSubscriptions.ALL, SETTINGS, seed);
     var edge = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
     var revocation = TestGossip.record(0, "x", 1, RecordType.REVOCATION, 50);
     cloudNode.addNeighbour(1, edge);
 
     assertThat(
             TestGossip.receiversOf(
-                revocation, cloudNode.on(new Gossip.RecordsPublished(List.of(revocation)))))
+                revocation,
+                cloudNode.on(new GossipStateMachine.RecordsPublished(List.of(revocation)))))
         .containsExactly(TestGossip.peer(1));
     assertThat(TestGossip.receiversOf(revocation, cloudNode.addNeighbour(2, edge)))
         .containsExactly(TestGossip.peer(2));
@@ -98,11 +100,12 @@ class GossipTargetSelectorTest {
 
   @Property(tries = 50)
   void cloudNodePushesToTwoPerSiteAndAllCloudNodes(@ForAll long seed) {
-    var cloudNode = withNeighbours(ScopeSubscriptions.ALL, seed);
+    var cloudNode = withNeighbours(ReplicationSubscriptions.ALL, seed);
     var record = TestGossip.record(0, 1);
 
     var receivers =
-        TestGossip.receiversOf(record, cloudNode.on(new Gossip.RecordsPublished(List.of(record))));
+        TestGossip.receiversOf(
+            record, cloudNode.on(new GossipStateMachine.RecordsPublished(List.of(record))));
 
     assertThat(countCloudNodes(receivers)).isEqualTo(3);
     assertThat(receivers).hasSize(2 * SITES + 3).doesNotHaveDuplicates();
@@ -142,11 +145,12 @@ class GossipTargetSelectorTest {
   }
 
   /** Returns a node that has five neighbours at each site and three cloud nodes as neighbours. */
-  private TestGossip withNeighbours(ScopeSubscriptions subscriptions, long seed) {
+  private TestGossip withNeighbours(ReplicationSubscriptions subscriptions, long seed) {
     return withNeighbours(subscriptions, seed, SITES);
   }
 
-  private TestGossip withNeighbours(ScopeSubscriptions subscriptions, long seed, int siteCount) {
+  private TestGossip withNeighbours(
+      ReplicationSubscriptions subscriptions, long seed, int siteCount) {
     neighbours.clear();
     var node = new TestGossip(subscriptions, SETTINGS, seed);
     for (int i = 0; i < 5 * siteCount + 3; i++) {
@@ -164,22 +168,22 @@ class GossipTargetSelectorTest {
   /** Makes a neighbour confirm that it stores the same records as the node. */
   private static void confirmInSync(TestGossip node, int peer) {
     for (var effect : node.tick()) {
-      if (effect instanceof Gossip.Send(_, GossipMessage.Summary summary)) {
+      if (effect instanceof GossipStateMachine.Send(_, GossipMessage.Summary summary)) {
         var agreed = new GossipMessage.SummaryMatched(summary.digest());
         node.receive(TestGossip.peer(peer), agreed);
       }
     }
   }
 
-  private NeighbourInfo neighbours(Subject id) {
+  private NeighbourInfo neighbours(RecordSubjectId id) {
     return Objects.requireNonNull(neighbours.get(id));
   }
 
-  private long countCloudNodes(Collection<Subject> receivers) {
+  private long countCloudNodes(Collection<RecordSubjectId> receivers) {
     return receivers.stream().filter(id -> neighbours(id).isConnectorOrAuthority()).count();
   }
 
-  private Map<String, Long> sites(Collection<Subject> receivers) {
+  private Map<String, Long> sites(Collection<RecordSubjectId> receivers) {
     var sites = new HashMap<String, Long>();
     receivers.forEach(id -> sites.merge(neighbours(id).site(), 1L, Long::sum));
     return sites;

@@ -4,9 +4,9 @@ package io.selvedge.replication.gossip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +17,8 @@ class IdlePollingTest {
   private static final int TICKS = 32;
 
   private final TestGossip node =
-      new TestGossip(ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+      new TestGossip(
+          ReplicationSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
   @Test
   void pollsEdgeLessOftenUntilRecordArrives() {
@@ -42,7 +43,8 @@ class IdlePollingTest {
 
     int unanswered = 0;
     for (int tick = 0; tick < 80; tick++) {
-      unanswered += (int) node.tick().stream().filter(Gossip.Send.class::isInstance).count();
+      unanswered +=
+          (int) node.tick().stream().filter(GossipStateMachine.Send.class::isInstance).count();
     }
     assertThat(unanswered).as("polls in 40 s").isGreaterThan(8);
   }
@@ -51,11 +53,11 @@ class IdlePollingTest {
    * Runs the given number of ticks and returns the polled neighbours. Each neighbour replies that
    * it is in sync.
    */
-  private List<Subject> polledIn(int ticks) {
-    var polled = new ArrayList<Subject>();
+  private List<RecordSubjectId> polledIn(int ticks) {
+    var polled = new ArrayList<RecordSubjectId>();
     for (int i = 0; i < ticks; i++) {
       for (var effect : node.tick()) {
-        if (effect instanceof Gossip.Send(var to, GossipMessage.Summary summary)) {
+        if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Summary summary)) {
           polled.add(to);
           node.receive(to, new GossipMessage.SummaryMatched(summary.digest()));
         }

@@ -5,9 +5,9 @@ package io.selvedge.replication.gossip;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,7 +24,8 @@ class PollBackoffTest {
   private static final Bytes ANY = Bytes.of(new byte[16]);
 
   private final TestGossip node =
-      new TestGossip(ScopeSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
+      new TestGossip(
+          ReplicationSubscriptions.of(List.of(TestGossip.FABRIC)), GossipSettings.DEFAULT, 1);
 
   @Test
   void pollsUnresponsiveNeighbourLessOften() {
@@ -75,14 +76,15 @@ class PollBackoffTest {
     countPolls(100, TestGossip.peer(1));
 
     node.on(
-        new Gossip.NeighboursChanged(
+        new GossipStateMachine.NeighboursChanged(
             "s0", GossipRateLimitTier.EDGE, new TreeMap<>(Map.of(TestGossip.peer(1), NEAR))));
 
     assertThat(TestGossip.polled(node.addNeighbour(2, NEAR))).containsExactly(TestGossip.peer(2));
   }
 
-  private Map<Subject, Integer> countPolls(int ticks, @Nullable Subject responsive) {
-    var counts = new HashMap<Subject, Integer>();
+  private Map<RecordSubjectId, Integer> countPolls(
+      int ticks, @Nullable RecordSubjectId responsive) {
+    var counts = new HashMap<RecordSubjectId, Integer>();
     for (int i = 0; i < ticks; i++) {
       for (var polled : TestGossip.polled(node.tick())) {
         counts.merge(polled, 1, Integer::sum);

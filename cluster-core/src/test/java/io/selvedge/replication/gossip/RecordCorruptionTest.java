@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.ReplicaEffect;
-import io.selvedge.replication.node.ReplicaInput;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
+import io.selvedge.replication.node.ReplicationEffect;
+import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import java.time.Duration;
@@ -37,15 +37,16 @@ import org.junit.jupiter.api.Test;
 class RecordCorruptionTest {
   private static final Signer ROOT = TestKeys.signer(100);
   private static final Signer EDGE = TestKeys.signer(2);
-  private static final Scope FABRIC = new Scope.Fabric();
+  private static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
   private final Map<Bytes, SignedRecord> disk = new HashMap<>();
   private final IndexedRecordSet stored = new IndexedRecordSet(disk::get);
   private final SplittableRandom random = new SplittableRandom(1);
-  private final RecordReplica node =
-      new RecordReplica(
-          new RecordReplica.Identity(TestRecords.node(1), TestKeys.signer(1), ROOT.key()),
+  private final RecordReplicationStateMachine node =
+      new RecordReplicationStateMachine(
+          new RecordReplicationStateMachine.Identity(
+              TestRecords.node(1), TestKeys.signer(1), ROOT.key()),
           stored,
           new RecordVersion(1, 0),
           new RecordVerifier(),
@@ -63,8 +64,8 @@ class RecordCorruptionTest {
   @Test
   void refetchesCorruptRecordFromNeighbour() {
     var network = new GossipNetwork(1, _ -> true);
-    var a = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
-    var b = network.add(ScopeSubscriptions.of(List.of(FABRIC)));
+    var a = network.add(ReplicationSubscriptions.of(List.of(FABRIC)));
+    var b = network.add(ReplicationSubscriptions.of(List.of(FABRIC)));
     a.publish(settings);
     a.publish(revocation);
     network.link(a, b);
@@ -117,13 +118,13 @@ class RecordCorruptionTest {
 
   @Test
   void republishesCorruptOwnRecordWithHigherVersion() {
-    var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+    var underlay = new ReplicationInputEvent.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
     perform(node.on(underlay, NOW, random));
     var original = endpoint();
     disk.remove(original.hash());
     stored.records(TestRecords.scope(1));
-    perform(node.on(new ReplicaInput.Tick(), NOW, random));
-    perform(node.on(new ReplicaInput.Tick(), NOW, random));
+    perform(node.on(new ReplicationInputEvent.Tick(), NOW, random));
+    perform(node.on(new ReplicationInputEvent.Tick(), NOW, random));
 
     assertThat(endpoint().version()).isGreaterThan(original.version());
   }
@@ -132,7 +133,7 @@ class RecordCorruptionTest {
     disk.remove(record.hash());
     stored.records(FABRIC);
     publish(signed(1, "trust", new Payload.TrustBundle(List.of())));
-    perform(node.on(new ReplicaInput.Tick(), NOW, random));
+    perform(node.on(new ReplicationInputEvent.Tick(), NOW, random));
   }
 
   private SignedRecord endpoint() {
@@ -143,12 +144,12 @@ class RecordCorruptionTest {
   }
 
   private void publish(SignedRecord record) {
-    perform(node.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random));
+    perform(node.on(new ReplicationInputEvent.RecordsPublished(List.of(record)), NOW, random));
   }
 
-  private void perform(List<ReplicaEffect> effects) {
+  private void perform(List<ReplicationEffect> effects) {
     for (var effect : effects) {
-      if (effect instanceof ReplicaEffect.Store(var records)) {
+      if (effect instanceof ReplicationEffect.Store(var records)) {
         records.forEach(record -> disk.put(record.hash(), record));
       }
     }
@@ -182,6 +183,7 @@ class RecordCorruptionTest {
   }
 
   private static SignedRecord signed(long version, String uid, Payload payload) {
-    return ROOT.sign(new Subject("beijing", uid), FABRIC, new RecordVersion(1, version), payload);
+    return ROOT.sign(
+        new RecordSubjectId("beijing", uid), FABRIC, new RecordVersion(1, version), payload);
   }
 }

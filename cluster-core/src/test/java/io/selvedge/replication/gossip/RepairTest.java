@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.RecordCodec;
@@ -26,14 +26,14 @@ import org.junit.jupiter.api.Test;
  * equal records.
  */
 class RepairTest {
-  private static final Scope LINE = new Scope.OfCommunity("line");
+  private static final ReplicationScope LINE = new ReplicationScope.OfCommunity("line");
 
   private final GossipNetwork network = new GossipNetwork(1, _ -> true);
 
   @Test
   void repairsOneOfTwoThousandRecordsCheaply() {
-    var a = network.add(ScopeSubscriptions.of(List.of(LINE)));
-    var b = network.add(ScopeSubscriptions.of(List.of(LINE)));
+    var a = network.add(ReplicationSubscriptions.of(List.of(LINE)));
+    var b = network.add(ReplicationSubscriptions.of(List.of(LINE)));
     fill(2_000, _ -> LINE, a, b);
 
     assertRepairs(a, b, record(1_000, LINE, 2));
@@ -44,8 +44,8 @@ class RepairTest {
 
   @Test
   void repairsOneOfFiveThousandScopesCheaply() {
-    var a = network.add(ScopeSubscriptions.ALL);
-    var b = network.add(ScopeSubscriptions.ALL);
+    var a = network.add(ReplicationSubscriptions.ALL);
+    var b = network.add(ReplicationSubscriptions.ALL);
     fill(5_000, RepairTest::site, a, b);
 
     assertRepairs(a, b, record(77, site(77), 2));
@@ -56,8 +56,8 @@ class RepairTest {
 
   @Test
   void repairsMissingScopeCheaply() {
-    var a = network.add(ScopeSubscriptions.ALL);
-    var b = network.add(ScopeSubscriptions.ALL);
+    var a = network.add(ReplicationSubscriptions.ALL);
+    var b = network.add(ReplicationSubscriptions.ALL);
     fill(5_000, RepairTest::site, a, b);
 
     assertRepairs(a, b, record(9_999, site(9_999), 1));
@@ -67,8 +67,8 @@ class RepairTest {
 
   @Test
   void fillsEmptyNodeWithoutListings() {
-    var full = network.add(ScopeSubscriptions.ALL);
-    var empty = network.add(ScopeSubscriptions.of(sites(50)));
+    var full = network.add(ReplicationSubscriptions.ALL);
+    var empty = network.add(ReplicationSubscriptions.of(sites(50)));
     fill(50, RepairTest::site, full);
     network.link(full, empty);
     network.run(Duration.ofSeconds(3));
@@ -85,8 +85,8 @@ class RepairTest {
 
   @Test
   void announcesInterestsOnceAndThenOnlyChanges() {
-    var cloudNode = network.add(ScopeSubscriptions.ALL);
-    var edge = network.add(ScopeSubscriptions.of(sites(300)));
+    var cloudNode = network.add(ReplicationSubscriptions.ALL);
+    var edge = network.add(ReplicationSubscriptions.of(sites(300)));
     network.link(cloudNode, edge);
     network.run(Duration.ofSeconds(5));
     assertThat(interests().stream().mapToInt(RepairTest::count).sum()).isEqualTo(300);
@@ -95,7 +95,7 @@ class RepairTest {
     network.run(Duration.ofSeconds(20));
     assertThat(interests()).isEmpty();
 
-    edge.subscribe(ScopeSubscriptions.of(sites(301)));
+    edge.subscribe(ReplicationSubscriptions.of(sites(301)));
     network.run(Duration.ofSeconds(20));
     assertThat(interests()).hasSize(1).allMatch(message -> count(message) == 1);
 
@@ -106,12 +106,12 @@ class RepairTest {
 
   @Test
   void resendsLostInterests() {
-    var cloudNode = network.add(ScopeSubscriptions.ALL);
-    var edge = network.add(ScopeSubscriptions.of(sites(30)));
+    var cloudNode = network.add(ReplicationSubscriptions.ALL);
+    var edge = network.add(ReplicationSubscriptions.of(sites(30)));
     network.link(cloudNode, edge);
     network.run(Duration.ofSeconds(5));
     network.partitioned(true);
-    edge.subscribe(ScopeSubscriptions.of(sites(60)));
+    edge.subscribe(ReplicationSubscriptions.of(sites(60)));
     cloudNode.publish(record(50, site(50), 1));
     network.run(Duration.ofSeconds(5));
     assertThat(edge.gossip.records().size()).isZero();
@@ -143,13 +143,14 @@ class RepairTest {
     assertThat(a.gossip.isInSync() && b.gossip.isInSync()).isTrue();
   }
 
-  private static void fill(int records, IntFunction<Scope> scope, GossipNetwork.Node... nodes) {
+  private static void fill(
+      int records, IntFunction<ReplicationScope> scope, GossipNetwork.Node... nodes) {
     var all = new ArrayList<SignedRecord>();
     for (int i = 0; i < records; i++) {
       all.add(record(i, scope.apply(i), 1));
     }
     for (var node : nodes) {
-      node.on(new Gossip.RecordsPublished(all));
+      node.on(new GossipStateMachine.RecordsPublished(all));
     }
   }
 
@@ -175,23 +176,23 @@ class RepairTest {
     return message.hashes().size() / GossipMessage.SHORT_SIZE;
   }
 
-  private static Scope site(int number) {
-    return new Scope.Site("s" + number);
+  private static ReplicationScope site(int number) {
+    return new ReplicationScope.Site("s" + number);
   }
 
-  private static List<Scope> sites(int count) {
-    var sites = new ArrayList<Scope>();
+  private static List<ReplicationScope> sites(int count) {
+    var sites = new ArrayList<ReplicationScope>();
     for (int i = 0; i < count; i++) {
       sites.add(site(i));
     }
     return sites;
   }
 
-  private static SignedRecord record(int number, Scope scope, int version) {
+  private static SignedRecord record(int number, ReplicationScope scope, int version) {
     var header =
         new RecordHeader(
             RecordType.ENDPOINT,
-            new Subject("beijing", "n" + number),
+            new RecordSubjectId("beijing", "n" + number),
             TestGossip.writer(9),
             scope,
             new RecordVersion(0, version));

@@ -5,16 +5,16 @@ package io.selvedge.replication.gossip;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.RecordQuota;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.index.ScopeHashes;
+import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
@@ -32,27 +32,27 @@ import java.util.TreeMap;
  * ticks.
  */
 final class TestGossip {
-  static final Scope FABRIC = new Scope.Fabric();
+  static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
 
-  final Gossip gossip;
-  private final TreeMap<Subject, NeighbourInfo> live = new TreeMap<>();
+  final GossipStateMachine gossip;
+  private final TreeMap<RecordSubjectId, NeighbourInfo> live = new TreeMap<>();
   private final Random random;
   private final GossipRateLimitTier rateClass;
   private Instant now = Instant.EPOCH;
 
-  TestGossip(ScopeSubscriptions subscriptions, GossipSettings settings, long seed) {
-    gossip = new Gossip(Set.of(writer(0)), new IndexedRecordSet(), _ -> true, settings);
+  TestGossip(ReplicationSubscriptions subscriptions, GossipSettings settings, long seed) {
+    gossip = new GossipStateMachine(Set.of(writer(0)), new IndexedRecordSet(), _ -> true, settings);
     random = new Random(seed);
     rateClass =
-        subscriptions.equals(ScopeSubscriptions.ALL)
+        subscriptions.equals(ReplicationSubscriptions.ALL)
             ? GossipRateLimitTier.AUTHORITY
             : GossipRateLimitTier.EDGE;
-    on(new Gossip.SubscriptionsChanged(subscriptions));
-    on(new Gossip.QuotasChanged(_ -> RecordQuota.AUTHORITY));
+    on(new GossipStateMachine.SubscriptionsChanged(subscriptions));
+    on(new GossipStateMachine.QuotasChanged(_ -> RecordQuota.AUTHORITY));
   }
 
-  static Subject peer(int number) {
-    return new Subject("beijing", "p%05d".formatted(number));
+  static RecordSubjectId peer(int number) {
+    return new RecordSubjectId("beijing", "p%05d".formatted(number));
   }
 
   static RecordPublicKey writer(int number) {
@@ -61,11 +61,16 @@ final class TestGossip {
 
   /** Returns a record with an all-zero signature in the fabric scope. */
   static SignedRecord record(int writer, String subject, int version, RecordType type, int size) {
-    return record(FABRIC, writer, new Subject("beijing", subject), version, type, size);
+    return record(FABRIC, writer, new RecordSubjectId("beijing", subject), version, type, size);
   }
 
   static SignedRecord record(
-      Scope scope, int writer, Subject subject, int version, RecordType type, int size) {
+      ReplicationScope scope,
+      int writer,
+      RecordSubjectId subject,
+      int version,
+      RecordType type,
+      int size) {
     var header =
         new RecordHeader(type, subject, writer(writer), scope, new RecordVersion(0, version));
     var signature = Bytes.of(new byte[RecordCodec.SIGNATURE_SIZE]);
@@ -77,20 +82,20 @@ final class TestGossip {
     return record(writer, "s" + version, version, RecordType.ENDPOINT, 100);
   }
 
-  List<Gossip.Effect> on(Gossip.Input input) {
+  List<GossipStateMachine.Effect> on(GossipStateMachine.Input input) {
     return gossip.on(input, now, random);
   }
 
-  List<Gossip.Effect> tick() {
+  List<GossipStateMachine.Effect> tick() {
     now = now.plus(GossipSettings.DEFAULT.tick());
-    return on(new Gossip.Tick());
+    return on(new GossipStateMachine.Tick());
   }
 
-  List<Gossip.Effect> receive(Subject from, GossipMessage message) {
-    return on(new Gossip.MessageReceived(from, message));
+  List<GossipStateMachine.Effect> receive(RecordSubjectId from, GossipMessage message) {
+    return on(new GossipStateMachine.MessageReceived(from, message));
   }
 
-  List<Gossip.Effect> push(Subject from, SignedRecord... records) {
+  List<GossipStateMachine.Effect> push(RecordSubjectId from, SignedRecord... records) {
     var bytes = new ArrayList<Bytes>();
     for (var record : records) {
       bytes.add(record.bytes());
@@ -98,9 +103,9 @@ final class TestGossip {
     return receive(from, new GossipMessage.Push(bytes));
   }
 
-  List<Gossip.Effect> addNeighbour(int number, NeighbourInfo info) {
+  List<GossipStateMachine.Effect> addNeighbour(int number, NeighbourInfo info) {
     live.put(peer(number), info);
-    return on(new Gossip.NeighboursChanged("s0", rateClass, live));
+    return on(new GossipStateMachine.NeighboursChanged("s0", rateClass, live));
   }
 
   /**
@@ -113,20 +118,21 @@ final class TestGossip {
         peer(number),
         info.isConnectorOrAuthority()
             ? new GossipMessage.ReplicatedScopeList(
-                true, ReplicatedScopes.ALL, null, null, Bytes.EMPTY)
+                true, ReplicationScopeTracker.ALL, null, null, Bytes.EMPTY)
             : interests(FABRIC));
   }
 
-  static GossipMessage interests(Scope... scopes) {
-    var hashes = ScopeHashes.of(Set.of(scopes));
+  static GossipMessage interests(ReplicationScope... scopes) {
+    var hashes = ReplicationScopeHashSet.of(Set.of(scopes));
     return new GossipMessage.ReplicatedScopeList(
         false, hashes.digest(), null, null, hashes.packed());
   }
 
-  static Collection<Subject> receiversOf(SignedRecord record, List<Gossip.Effect> effects) {
-    var receivers = new ArrayList<Subject>();
+  static Collection<RecordSubjectId> receiversOf(
+      SignedRecord record, List<GossipStateMachine.Effect> effects) {
+    var receivers = new ArrayList<RecordSubjectId>();
     for (var effect : effects) {
-      if (effect instanceof Gossip.Send(var to, GossipMessage.Push(var pushed))
+      if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Push(var pushed))
           && pushed.contains(record.bytes())) {
         receivers.add(to);
       }
@@ -134,20 +140,20 @@ final class TestGossip {
     return receivers;
   }
 
-  static List<Subject> polled(List<Gossip.Effect> effects) {
-    var polled = new ArrayList<Subject>();
+  static List<RecordSubjectId> polled(List<GossipStateMachine.Effect> effects) {
+    var polled = new ArrayList<RecordSubjectId>();
     for (var effect : effects) {
-      if (effect instanceof Gossip.Send(var to, GossipMessage.Summary _)) {
+      if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Summary _)) {
         polled.add(to);
       }
     }
     return polled;
   }
 
-  static List<RejectionReason> rejections(List<Gossip.Effect> effects) {
+  static List<GossipRejectionReason> rejections(List<GossipStateMachine.Effect> effects) {
     return effects.stream()
-        .filter(Gossip.InputRejected.class::isInstance)
-        .map(effect -> ((Gossip.InputRejected) effect).reason())
+        .filter(GossipStateMachine.InputRejected.class::isInstance)
+        .map(effect -> ((GossipStateMachine.InputRejected) effect).reason())
         .toList();
   }
 

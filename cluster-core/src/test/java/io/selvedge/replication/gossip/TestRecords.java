@@ -6,16 +6,16 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +35,7 @@ public final class TestRecords {
   public static final RecordPublicKey SECOND = key(1_000_002);
   public static final RecordPublicKey THIRD = key(1_000_003);
 
-  public static final Scope FABRIC = new Scope.Fabric();
+  public static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
 
   private TestRecords() {}
 
@@ -47,12 +47,12 @@ public final class TestRecords {
     return new IkeKey(Bytes.ofHex("%0182x".formatted(number)));
   }
 
-  public static Subject node(int number) {
-    return new Subject("beijing", "uid-" + number);
+  public static RecordSubjectId node(int number) {
+    return new RecordSubjectId("beijing", "uid-" + number);
   }
 
-  public static Scope scope(int node) {
-    return new Scope.OfNode(node(node));
+  public static ReplicationScope scope(int node) {
+    return new ReplicationScope.OfNode(node(node));
   }
 
   public static IpAddress address(int number) {
@@ -78,7 +78,8 @@ public final class TestRecords {
   public static NodeGrant grant(int node, int address, int pods, int keys) {
     return TestPayloads.grant(
         "node" + node,
-        new TreeSet<>(node == 0 ? Set.of(Role.CLOUD, Role.CONNECTOR) : Set.of(Role.EDGE)),
+        new TreeSet<>(
+            node == 0 ? Set.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : Set.of(NodeRole.EDGE)),
         node == 0 ? "cloud" : node < 16 ? "plant" : "other",
         "",
         "",
@@ -107,14 +108,14 @@ public final class TestRecords {
   }
 
   public static DecodedRecord writtenBy(
-      RecordPublicKey writer, Subject subject, Scope scope, Payload payload) {
+      RecordPublicKey writer, RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     return writtenBy(writer, subject, scope, 1, 0, payload);
   }
 
   public static DecodedRecord writtenBy(
       RecordPublicKey writer,
-      Subject subject,
-      Scope scope,
+      RecordSubjectId subject,
+      ReplicationScope scope,
       long sequence,
       long publication,
       Payload payload) {
@@ -132,15 +133,15 @@ public final class TestRecords {
   }
 
   public static DecodedRecord trusted(RecordPublicKey... keys) {
-    return writtenBy(ROOT, new Subject("beijing", "trust"), FABRIC, trust(keys));
+    return writtenBy(ROOT, new RecordSubjectId("beijing", "trust"), FABRIC, trust(keys));
   }
 
   public static DecodedRecord revoked(RecordPublicKey by, RecordPublicKey key) {
-    var subject = new Subject("beijing", "key:" + key.hex());
+    var subject = new RecordSubjectId("beijing", "key:" + key.hex());
     return writtenBy(by, subject, FABRIC, new Payload.Revocation(key, "test"));
   }
 
-  public static View view(DecodedRecord... records) {
-    return View.of(List.of(records), ROOT);
+  public static TrustedFabricView view(DecodedRecord... records) {
+    return TrustedFabricView.of(List.of(records), ROOT);
   }
 }

@@ -16,9 +16,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestPayloads;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
@@ -28,8 +28,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the memory that view updates allocate on a connector of 10,000 nodes. {@code ViewBenchmark}
- * measures their duration.
+ * Tests the memory that view updates allocate on a connector of 10,000 nodes. {@code
+ * TrustedFabricViewBenchmark} measures their duration.
  */
 class ViewScaleTest {
   private static final int NODES = 10_000;
@@ -43,13 +43,15 @@ class ViewScaleTest {
     }
     var memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     long start = memory.getCurrentThreadAllocatedBytes();
-    var view = View.of(records, ROOT);
+    var view = TrustedFabricView.of(records, ROOT);
     long fullBuildBytes = memory.getCurrentThreadAllocatedBytes() - start;
     assertThat(view.grants()).hasSize(NODES);
 
     start = memory.getCurrentThreadAllocatedBytes();
     for (int node = 0; node < CHANGES; node++) {
-      view = view.update(Map.<Scope, List<DecodedRecord>>of(scope(node), recordsOf(node, 2)));
+      view =
+          view.update(
+              Map.<ReplicationScope, List<DecodedRecord>>of(scope(node), recordsOf(node, 2)));
     }
     long updateBytes = (memory.getCurrentThreadAllocatedBytes() - start) / CHANGES;
 

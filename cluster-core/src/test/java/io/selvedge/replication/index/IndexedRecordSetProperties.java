@@ -5,9 +5,9 @@ package io.selvedge.replication.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet.MergeResult;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.testing.TestKeys;
@@ -29,7 +29,8 @@ import net.jqwik.api.Provide;
  * collide.
  */
 class IndexedRecordSetProperties {
-  private static final List<Scope> SCOPES = List.of(new Scope.Fabric(), new Scope.Site("plant-a"));
+  private static final List<ReplicationScope> SCOPES =
+      List.of(new ReplicationScope.Fabric(), new ReplicationScope.Site("plant-a"));
 
   /** A cache of the 243 possible records, because signing takes most of the test time. */
   private static final Map<List<Integer>, SignedRecord> SIGNED = new ConcurrentHashMap<>();
@@ -155,7 +156,7 @@ class IndexedRecordSetProperties {
     var payload = new Payload.Endpoint(List.of(), 500 + numbers.get(4), 1);
     return TestKeys.signer(numbers.get(0))
         .sign(
-            new Subject("beijing", "n" + numbers.get(1)),
+            new RecordSubjectId("beijing", "n" + numbers.get(1)),
             SCOPES.get(numbers.get(2) % 2),
             new RecordVersion(0, numbers.get(3)),
             payload);

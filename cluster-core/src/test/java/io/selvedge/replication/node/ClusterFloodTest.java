@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.wire.GossipMessage;
@@ -99,7 +99,7 @@ class ClusterFloodTest {
               .signer(0)
               .sign(
                   ExportedService.subject("suzhou", export.spec().id()),
-                  new Scope.OfExports("suzhou"),
+                  new ReplicationScope.OfExports("suzhou"),
                   new RecordVersion(9, 9),
                   export);
       network.inject(SUZHOU, HOST, new GossipMessage.Push(List.of(record.bytes())));

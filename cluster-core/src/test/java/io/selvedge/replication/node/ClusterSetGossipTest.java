@@ -11,16 +11,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
@@ -76,7 +76,8 @@ class ClusterSetGossipTest {
     assertThat(network.edge(HOST).sharedScopes())
         .containsExactlyInAnyOrder("clusterset", "cluster:beijing");
     assertThat(network.edge(SHANGHAI).imports(SUZHOU)).containsExactly("shop/till");
-    assertThat(network.edge(SHANGHAI).replica.view().stored(new Scope.OfExports("suzhou")))
+    assertThat(
+            network.edge(SHANGHAI).replica.view().stored(new ReplicationScope.OfExports("suzhou")))
         .isEmpty();
     assertThat(network.edge(SHANGHAI).controlAddress).isNull();
   }
@@ -84,7 +85,7 @@ class ClusterSetGossipTest {
   @Test
   void edgeOutsideTheSharedCommunitiesMayNotReadPartners() {
     var view =
-        View.of(
+        TrustedFabricView.of(
             Stream.concat(
                     SHANGHAI.localRecords(HOST, "east").stream(),
                     TestCluster.sharedRecords("east", HOST, SHANGHAI, SUZHOU).stream())
@@ -93,9 +94,9 @@ class ClusterSetGossipTest {
             SHANGHAI.root().key());
     var acl = view.scopeAcl(SHANGHAI.subject(1));
 
-    assertThat(acl.covers(new Scope.OfMemberCluster("beijing"))).isTrue();
-    assertThat(acl.covers(new Scope.OfMemberCluster("suzhou"))).isFalse();
-    assertThat(acl.covers(new Scope.OfExports("beijing"))).isFalse();
+    assertThat(acl.covers(new ReplicationScope.OfMemberCluster("beijing"))).isTrue();
+    assertThat(acl.covers(new ReplicationScope.OfMemberCluster("suzhou"))).isFalse();
+    assertThat(acl.covers(new ReplicationScope.OfExports("beijing"))).isFalse();
   }
 
   @Test
@@ -198,7 +199,7 @@ class ClusterSetGossipTest {
     network.run(8);
 
     assertThat(network.edge(SUZHOU).clusterSet().problems())
-        .containsEntry("suzhou", ClusterSetView.REMOVED);
+        .containsEntry("suzhou", TrustedClusterSetView.REMOVED);
     assertThat(network.connector(SUZHOU).controlAddress).isNull();
     assertThat(network.connector(SUZHOU).sharedScopes())
         .containsExactlyInAnyOrder("clusterset", "cluster:beijing", "cluster:suzhou");
@@ -225,10 +226,10 @@ class ClusterSetGossipTest {
 
     for (var node :
         List.of(network.connector(HOST), network.connector(SHANGHAI), network.edge(SHANGHAI))) {
-      assertThat(node.clusterSet().problems()).containsEntry("suzhou", ClusterSetView.LEFT);
+      assertThat(node.clusterSet().problems()).containsEntry("suzhou", TrustedClusterSetView.LEFT);
       assertThat(node.sharedScopes()).doesNotContain("exports:suzhou");
     }
-    assertThat(network.connector(SUZHOU).planned).isEqualTo(ClusterSetView.NONE);
+    assertThat(network.connector(SUZHOU).planned).isEqualTo(TrustedClusterSetView.NONE);
     assertThat(network.connector(SUZHOU).sharedScopes()).containsExactly("cluster:suzhou");
     assertThat(network.edge(SUZHOU).sharedScopes()).isEmpty();
 
@@ -282,10 +283,10 @@ class ClusterSetGossipTest {
     network.run(4);
     network.inject(SUZHOU, SHANGHAI, new GossipMessage.Push(List.of(stolen.bytes())));
     assertThat(network.connector(SHANGHAI).replica.clusterRejections().get("suzhou"))
-        .containsKey(RejectionReason.DELETED);
+        .containsKey(GossipRejectionReason.DELETED);
 
     var connector = network.connector(SHANGHAI);
-    assertThat(connector.replica.records().records(new Scope.OfMemberCluster("suzhou")))
+    assertThat(connector.replica.records().records(new ReplicationScope.OfMemberCluster("suzhou")))
         .extracting(record -> record.header().writer())
         .containsExactly(next.key());
     assertThat(connector.everStored).doesNotContain(stolen);
@@ -341,8 +342,8 @@ class ClusterSetGossipTest {
     network.inject(HOST, WUHAN, push);
     assertThat(member.clusterSet().own()).isNotNull();
 
-    IntStream.range(0, AuthorityRevocationDeferrer.TIMEOUT_TICKS)
-        .forEach(_ -> member.on(new ReplicaInput.Tick()));
+    IntStream.range(0, AuthorityHandoverDelay.TIMEOUT_TICKS)
+        .forEach(_ -> member.on(new ReplicationInputEvent.Tick()));
     network.inject(HOST, WUHAN, push);
     assertThat(member.clusterSet().own()).isNull();
   }
@@ -360,16 +361,16 @@ class ClusterSetGossipTest {
     return SUZHOU
         .authority()
         .sign(
-            new Subject(SUZHOU.name(), "membership"),
-            new Scope.Fabric(),
+            new RecordSubjectId(SUZHOU.name(), "membership"),
+            new ReplicationScope.Fabric(),
             new RecordVersion(1, version),
             membership);
   }
 
-  private static List<SignedRecord> stored(List<ReplicaEffect> effects) {
+  private static List<SignedRecord> stored(List<ReplicationEffect> effects) {
     return effects.stream()
         .flatMap(each ->
-            each instanceof ReplicaEffect.Store(var records)
+            each instanceof ReplicationEffect.Store(var records)
                 ? records.stream()
                 : Stream.<SignedRecord>of())
         .toList();

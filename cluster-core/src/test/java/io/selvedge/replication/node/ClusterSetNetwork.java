@@ -7,16 +7,16 @@ import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
@@ -58,10 +58,10 @@ final class ClusterSetNetwork {
     final Set<SignedRecord> everStored = new HashSet<>();
     final Map<Bytes, SignedRecord> disk = new HashMap<>();
     RecordVersion reserved = new RecordVersion(1, 0);
-    TrustedExports exports = TrustedExports.NONE;
-    ClusterSetView planned = ClusterSetView.NONE;
+    TrustedServiceExports exports = TrustedServiceExports.NONE;
+    TrustedClusterSetView planned = TrustedClusterSetView.NONE;
     @Nullable IpAddress controlAddress;
-    RecordReplica replica;
+    RecordReplicationStateMachine replica;
     boolean down;
 
     /** Whether the node has its tunnels, but runs no replica, so that a test can send for it. */
@@ -75,13 +75,13 @@ final class ClusterSetNetwork {
       this.replica = restore();
     }
 
-    private RecordReplica restore() {
+    private RecordReplicationStateMachine restore() {
       var stored = new IndexedRecordSet(disk::get);
       disk.values().forEach(stored::merge);
       var self =
-          new RecordReplica.Identity(
+          new RecordReplicationStateMachine.Identity(
               cluster.subject(number), cluster.signer(number), cluster.root().key());
-      return new RecordReplica(self, stored, reserved, this::verify, settings);
+      return new RecordReplicationStateMachine(self, stored, reserved, this::verify, settings);
     }
 
     private boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
@@ -94,26 +94,27 @@ final class ClusterSetNetwork {
     void restart(List<SignedRecord> enrollment) {
       replica = restore();
       controlAddress = null;
-      exports = TrustedExports.NONE;
+      exports = TrustedServiceExports.NONE;
       perform(replica.start(enrollment, now, random));
       on(
-          new ReplicaInput.ReachablePeersChanged(
+          new ReplicationInputEvent.ReachablePeersChanged(
               new TreeSet<>(Set.of(cluster.subject(1 - number)))));
     }
 
-    List<ReplicaEffect> on(ReplicaInput input) {
-      var effects = down || isHostile ? List.<ReplicaEffect>of() : replica.on(input, now, random);
+    List<ReplicationEffect> on(ReplicationInputEvent input) {
+      var effects =
+          down || isHostile ? List.<ReplicationEffect>of() : replica.on(input, now, random);
       perform(effects);
       replica.evictBodies();
       return effects;
     }
 
     void publish(SignedRecord... records) {
-      on(new ReplicaInput.RecordsPublished(List.of(records)));
+      on(new ReplicationInputEvent.RecordsPublished(List.of(records)));
     }
 
-    List<ReplicaEffect> export(ServiceSpec... services) {
-      return on(new ReplicaInput.ExportsChanged(trusted(services)));
+    List<ReplicationEffect> export(ServiceSpec... services) {
+      return on(new ReplicationInputEvent.ExportsChanged(trusted(services)));
     }
 
     /** Returns the names of the Services that this node trusts to be exported by a cluster. */
@@ -121,38 +122,38 @@ final class ClusterSetNetwork {
       return exports.of(from.name(), "cloud1").names().sorted().toList();
     }
 
-    ClusterSetView clusterSet() {
+    TrustedClusterSetView clusterSet() {
       return replica.view().clusterSet();
     }
 
     /** Returns the names of the stored scopes that span clusters. */
     List<String> sharedScopes() {
       return replica.records().scopes().stream()
-          .filter(Scope::spansClusters)
-          .map(Scope::toString)
+          .filter(ReplicationScope::spansClusters)
+          .map(ReplicationScope::toString)
           .toList();
     }
 
-    private void perform(List<ReplicaEffect> effects) {
+    private void perform(List<ReplicationEffect> effects) {
       for (var effect : effects) {
         switch (effect) {
-          case ReplicaEffect.ReserveVersions(var upTo) -> reserved = upTo;
-          case ReplicaEffect.Store(var records) -> {
+          case ReplicationEffect.ReserveVersions(var upTo) -> reserved = upTo;
+          case ReplicationEffect.Store(var records) -> {
             everStored.addAll(records);
             records.forEach(record -> disk.put(record.hash(), record));
           }
-          case ReplicaEffect.Delete(var records) -> {
+          case ReplicationEffect.Delete(var records) -> {
             var slots = records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet());
             disk.values().removeIf(record -> slots.contains(record.slotHash()));
           }
-          case ReplicaEffect.ViewUpdated(var view) -> planned = view.clusterSet();
-          case ReplicaEffect.ExportsUpdated(var updated) -> exports = updated;
-          case ReplicaEffect.BindControlAddress(var address) -> controlAddress = address;
-          case ReplicaEffect.Send(_, var bytes) ->
+          case ReplicationEffect.ViewUpdated(var view) -> planned = view.clusterSet();
+          case ReplicationEffect.ExportsUpdated(var updated) -> exports = updated;
+          case ReplicationEffect.BindControlAddress(var address) -> controlAddress = address;
+          case ReplicationEffect.Send(_, var bytes) ->
               transmit(
                   host(cluster, 1 - number),
-                  new ReplicaInput.Datagram(fabricAddress(number), bytes));
-          case ReplicaEffect.SendToRemoteCluster(var to, var bytes) -> sendRemote(to, bytes);
+                  new ReplicationInputEvent.Datagram(fabricAddress(number), bytes));
+          case ReplicationEffect.SendToRemoteCluster(var to, var bytes) -> sendRemote(to, bytes);
           default -> {}
         }
       }
@@ -161,7 +162,7 @@ final class ClusterSetNetwork {
     private void sendRemote(IpAddress to, Bytes bytes) {
       for (var other : hosts) {
         if (controlAddress != null && to.equals(other.controlAddress) && hasTunnel(this, other)) {
-          transmit(other, new ReplicaInput.RemoteClusterDatagram(controlAddress, bytes));
+          transmit(other, new ReplicationInputEvent.RemoteClusterDatagram(controlAddress, bytes));
         }
       }
     }
@@ -229,18 +230,20 @@ final class ClusterSetNetwork {
             hosts.stream()
                 .filter(other -> hasTunnel(host, other))
                 .map(other -> controlAddress(other.cluster));
-        host.on(new ReplicaInput.RemoteConnectorsChanged(reachable.collect(Collectors.toSet())));
+        host.on(
+            new ReplicationInputEvent.RemoteConnectorsChanged(
+                reachable.collect(Collectors.toSet())));
       }
-      hosts.forEach(host -> host.on(new ReplicaInput.Tick()));
+      hosts.forEach(host -> host.on(new ReplicationInputEvent.Tick()));
     }
     deliver();
   }
 
   /** Delivers a message that a connector has signed, but that its replica would never send. */
-  List<ReplicaEffect> inject(TestCluster from, TestCluster to, GossipMessage message) {
+  List<ReplicationEffect> inject(TestCluster from, TestCluster to, GossipMessage message) {
     return connector(to)
         .on(
-            new ReplicaInput.RemoteClusterDatagram(
+            new ReplicationInputEvent.RemoteClusterDatagram(
                 controlAddress(from), SignedDatagram.sign(from.signer(0), message)));
   }
 
@@ -270,7 +273,7 @@ final class ClusterSetNetwork {
     }
   }
 
-  private void transmit(Host to, ReplicaInput datagram) {
+  private void transmit(Host to, ReplicationInputEvent datagram) {
     if (random.nextDouble() >= loss) {
       inFlight.add(() -> to.on(datagram));
     }

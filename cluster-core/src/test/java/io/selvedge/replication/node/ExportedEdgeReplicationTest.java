@@ -11,7 +11,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.RemoteEdgeTunnels;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.trust.RemoteEdgeRecordReader;
+import io.selvedge.replication.trust.RemoteClusterEdgeRecordReader;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -30,11 +30,11 @@ class ExportedEdgeReplicationTest {
     network.join(HOST, "all");
     network.join(SHANGHAI, "all");
     var edge = network.edge(SHANGHAI);
-    edge.on(new ReplicaInput.LocalRecordChanged(MAPPING));
+    edge.on(new ReplicationInputEvent.LocalRecordChanged(MAPPING));
     network.run(10);
     assertThat(seen()).as("an edge that has not listed its tunnels").isNull();
 
-    edge.on(new ReplicaInput.LocalRecordChanged(new RemoteEdgeTunnels(new TreeSet<>())));
+    edge.on(new ReplicationInputEvent.LocalRecordChanged(new RemoteEdgeTunnels(new TreeSet<>())));
     network.run(3);
     var described = Objects.requireNonNull(seen());
     assertThat(described.mapping()).isEqualTo(MAPPING);
@@ -55,7 +55,7 @@ class ExportedEdgeReplicationTest {
   private @Nullable ExportedEdge seen() {
     var view = network.edge(HOST).replica.view();
     var cluster = Objects.requireNonNull(view.clusterSet().clusters().get(SHANGHAI.name()));
-    var copies = RemoteEdgeRecordReader.read(view, cluster, "").get("edge1");
+    var copies = RemoteClusterEdgeRecordReader.read(view, cluster, "").get("edge1");
     return copies == null ? null : copies.chosen().payload();
   }
 }

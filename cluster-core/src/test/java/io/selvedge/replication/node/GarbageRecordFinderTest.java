@@ -8,18 +8,18 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipMessage;
@@ -40,12 +40,12 @@ class GarbageRecordFinderTest {
   private static final Signer ROOT = TestKeys.signer(100);
   private static final Signer AUTHORITY = TestKeys.signer(101);
   private static final Signer SECOND = TestKeys.signer(103);
-  private static final Scope FABRIC = new Scope.Fabric();
+  private static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
   private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
 
   private final SplittableRandom random = new SplittableRandom(1);
   private long sequence = 100;
-  private final RecordReplica connector = connector();
+  private final RecordReplicationStateMachine connector = connector();
 
   private final List<SignedRecord> baseRecords =
       List.of(
@@ -88,11 +88,12 @@ class GarbageRecordFinderTest {
   @Test
   void rejectsAndCountsResentGarbageRecords() {
     receiveAll(baseRecords, List.of(grant, rosterWithGrant, endpoint, emptyRoster));
-    assertThat(receive(endpoint(2, 7))).noneMatch(ReplicaEffect.Store.class::isInstance);
-    assertThat(receive(grant)).noneMatch(ReplicaEffect.Store.class::isInstance);
-    assertThat(connector.rejections()).containsEntry(RejectionReason.DELETED, 2L);
+    assertThat(receive(endpoint(2, 7))).noneMatch(ReplicationEffect.Store.class::isInstance);
+    assertThat(receive(grant)).noneMatch(ReplicationEffect.Store.class::isInstance);
+    assertThat(connector.rejections()).containsEntry(GossipRejectionReason.DELETED, 2L);
 
-    var again = connector.on(new ReplicaInput.RecordsPublished(List.of(grant)), NOW, random);
+    var again =
+        connector.on(new ReplicationInputEvent.RecordsPublished(List.of(grant)), NOW, random);
     assertThat(again).isEmpty();
   }
 
@@ -139,7 +140,7 @@ class GarbageRecordFinderTest {
                 new Payload.Endpoint(List.of(IpAddress.parse("10.99.7.7")), 4500, 1)));
     records.addAll(List.of(granted(AUTHORITY, 4, 1), endpoint(4, 1), revocation(AUTHORITY, 4)));
     records.addAll(List.of(granted(SECOND, 3, 1), revocation(SECOND, 3), roster(SECOND, 3, 2)));
-    var digests = new ArrayList<Map<Scope, Bytes>>();
+    var digests = new ArrayList<Map<ReplicationScope, Bytes>>();
     for (int seed = 0; seed < 40; seed++) {
       var node = connector();
       node.start(baseRecords, NOW, random);
@@ -148,7 +149,7 @@ class GarbageRecordFinderTest {
         Collections.shuffle(order, new Random(seed * 3L + round));
         order.forEach(record -> receive(node, record));
       }
-      var remaining = new TreeMap<Scope, Bytes>();
+      var remaining = new TreeMap<ReplicationScope, Bytes>();
       node.records().scopes().forEach(scope -> remaining.put(scope, node.records().digest(scope)));
       digests.add(remaining);
     }
@@ -160,9 +161,9 @@ class GarbageRecordFinderTest {
     var removedNode = node(2);
     removedNode.start(baseRecords, NOW, random);
     for (var record : List.of(grant, rosterWithGrant, emptyRoster)) {
-      removedNode.on(new ReplicaInput.RecordsPublished(List.of(record)), NOW, random);
+      removedNode.on(new ReplicationInputEvent.RecordsPublished(List.of(record)), NOW, random);
     }
-    var underlay = new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
+    var underlay = new ReplicationInputEvent.UnderlayChanged(List.of(IpAddress.parse("10.99.2.2")));
     assertThat(removedNode.on(underlay, NOW, random)).isEmpty();
     assertThat(removedNode.records().recordsOf(TestKeys.signer(2).key())).isEmpty();
   }
@@ -180,30 +181,32 @@ class GarbageRecordFinderTest {
     }
   }
 
-  private List<ReplicaEffect> receive(SignedRecord record) {
+  private List<ReplicationEffect> receive(SignedRecord record) {
     return receive(connector, record);
   }
 
-  private List<ReplicaEffect> receive(RecordReplica node, SignedRecord record) {
+  private List<ReplicationEffect> receive(RecordReplicationStateMachine node, SignedRecord record) {
     var push = new GossipMessage.Push(List.of(record.bytes()));
     var datagram = SignedDatagram.sign(TestKeys.signer(1), push);
-    return node.on(new ReplicaInput.Datagram(TestRecords.address(1), datagram), NOW, random);
+    return node.on(
+        new ReplicationInputEvent.Datagram(TestRecords.address(1), datagram), NOW, random);
   }
 
-  private static List<SignedRecord> deleted(List<ReplicaEffect> effects) {
+  private static List<SignedRecord> deleted(List<ReplicationEffect> effects) {
     return effects.stream()
-        .filter(ReplicaEffect.Delete.class::isInstance)
-        .flatMap(effect -> ((ReplicaEffect.Delete) effect).records().stream())
+        .filter(ReplicationEffect.Delete.class::isInstance)
+        .flatMap(effect -> ((ReplicationEffect.Delete) effect).records().stream())
         .toList();
   }
 
-  private static RecordReplica connector() {
+  private static RecordReplicationStateMachine connector() {
     return node(0);
   }
 
-  private static RecordReplica node(int number) {
-    return new RecordReplica(
-        new RecordReplica.Identity(TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
+  private static RecordReplicationStateMachine node(int number) {
+    return new RecordReplicationStateMachine(
+        new RecordReplicationStateMachine.Identity(
+            TestRecords.node(number), TestKeys.signer(number), ROOT.key()),
         new IndexedRecordSet(),
         new RecordVersion(1, 0),
         (key, bytes, signature) -> true,
@@ -216,7 +219,7 @@ class GarbageRecordFinderTest {
   }
 
   private static Bytes grantOf(int number) {
-    return LiveRecordRosters.hash(RecordType.NODE_GRANT, TestRecords.node(number));
+    return LiveRecordListsByWriter.hash(RecordType.NODE_GRANT, TestRecords.node(number));
   }
 
   private SignedRecord granted(Signer writer, int number, long publication) {
@@ -261,9 +264,9 @@ class GarbageRecordFinderTest {
   }
 
   private SignedRecord signed(
-      Signer writer, Scope scope, String uid, long publication, Payload payload) {
+      Signer writer, ReplicationScope scope, String uid, long publication, Payload payload) {
     var version = new RecordVersion(1, sequence++);
-    var subject = new Subject("beijing", uid);
+    var subject = new RecordSubjectId("beijing", uid);
     return writer.sign(
         new RecordHeader(payload.type(), subject, writer.key(), scope, version, publication),
         payload);

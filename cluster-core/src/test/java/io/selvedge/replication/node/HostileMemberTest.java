@@ -16,14 +16,14 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -115,7 +115,7 @@ class HostileMemberTest {
             .authority()
             .sign(
                 ClusterSetAdmission.subject("beijing", "suzhou"),
-                new Scope.ClusterSet(),
+                new ReplicationScope.ClusterSet(),
                 LATEST,
                 SUZHOU.admission()));
   }
@@ -139,15 +139,15 @@ class HostileMemberTest {
         SUZHOU
             .signer(0)
             .sign(
-                ExportPublisher.rosterSubject("shanghai", 0),
-                new Scope.OfExports("shanghai"),
+                ServiceExportPublisher.rosterSubject("shanghai", 0),
+                new ReplicationScope.OfExports("shanghai"),
                 LATEST,
                 empty),
         SUZHOU
             .signer(0)
             .sign(
                 ExportedService.subject("shanghai", "shop/till"),
-                new Scope.OfExports("suzhou"),
+                new ReplicationScope.OfExports("suzhou"),
                 LATEST,
                 new ExportedService(service(SUZHOU, "till"))));
     assertThat(network.edge(HOST).imports(SHANGHAI)).containsExactly("shop/till");
@@ -187,9 +187,9 @@ class HostileMemberTest {
 
   @Test
   void cannotFillTheIkeDaemonOfAnEdgeWithKeys() {
-    var scope = new Scope.OfExports(SUZHOU.name());
+    var scope = new ReplicationScope.OfExports(SUZHOU.name());
     var subject = ExportedEdge.subject(SUZHOU.name(), "edge1");
-    var loader = new ExportedEdgeLoader(SHANGHAI.subject(1));
+    var loader = new ExportedEdgeRecordLoader(SHANGHAI.subject(1));
     var stored = new IndexedRecordSet(_ -> null);
     var view = network.edge(SHANGHAI).replica.view();
     var trusted = new ArrayList<Boolean>();
@@ -213,7 +213,7 @@ class HostileMemberTest {
       Signer writer, TestCluster cluster, String subject, String name) {
     return writer.sign(
         ExportedEdge.subject(cluster.name(), subject),
-        new Scope.OfExports(cluster.name()),
+        new ReplicationScope.OfExports(cluster.name()),
         LATEST,
         new ExportedEdge(name, null, List.of(), 0, null));
   }
@@ -254,12 +254,16 @@ class HostileMemberTest {
             .authority()
             .sign(
                 revocation.header().subject(),
-                new Scope.OfMemberCluster("suzhou"),
+                new ReplicationScope.OfMemberCluster("suzhou"),
                 LATEST,
                 payload),
         SUZHOU
             .signer(0)
-            .sign(revocation.header().subject(), new Scope.OfExports("suzhou"), LATEST, payload),
+            .sign(
+                revocation.header().subject(),
+                new ReplicationScope.OfExports("suzhou"),
+                LATEST,
+                payload),
         SUZHOU.sign(
             SUZHOU.authority(),
             SUZHOU.profile(
@@ -268,8 +272,8 @@ class HostileMemberTest {
         SUZHOU
             .authority()
             .sign(
-                new Subject("suzhou", "service:shop/till"),
-                Scope.OfService.of("shop/till"),
+                new RecordSubjectId("suzhou", "service:shop/till"),
+                ReplicationScope.OfService.of("shop/till"),
                 LATEST,
                 service(SUZHOU, "till")));
   }
@@ -277,7 +281,9 @@ class HostileMemberTest {
   @Test
   void cannotReplayReplacedOrDeletedRecords() {
     var connector = network.connector(SHANGHAI);
-    var old = new ArrayList<>(connector.replica.records().records(new Scope.OfExports("shanghai")));
+    var old =
+        new ArrayList<>(
+            connector.replica.records().records(new ReplicationScope.OfExports("shanghai")));
     old.add(SHANGHAI.sign(SHANGHAI.authority(), SHANGHAI.profile(), 1));
     connector.export();
     connector.publish(SHANGHAI.sign(SHANGHAI.authority(), SHANGHAI.profile(), 2));
@@ -305,8 +311,8 @@ class HostileMemberTest {
 
     var early =
         victim.sign(
-            new Subject("shanghai", "key:" + TestKeys.signer(78).key().hex()),
-            new Scope.Fabric(),
+            new RecordSubjectId("shanghai", "key:" + TestKeys.signer(78).key().hex()),
+            new ReplicationScope.Fabric(),
             LATEST,
             new Payload.Revocation(TestKeys.signer(78).key(), "lost"));
     network.edge(SHANGHAI).publish(early);
@@ -323,14 +329,14 @@ class HostileMemberTest {
         network
             .connector(HOST)
             .on(
-                new ReplicaInput.RemoteClusterDatagram(
+                new ReplicationInputEvent.RemoteClusterDatagram(
                     ClusterSetNetwork.controlAddress(SHANGHAI), datagram));
 
     assertThat(effects)
         .singleElement()
         .isInstanceOfSatisfying(
-            ReplicaEffect.Rejected.class,
-            each -> assertThat(each.cause()).isEqualTo(RejectionReason.WRONG_KEY));
+            ReplicationEffect.Rejected.class,
+            each -> assertThat(each.cause()).isEqualTo(GossipRejectionReason.WRONG_KEY));
   }
 
   @Test
@@ -340,9 +346,9 @@ class HostileMemberTest {
 
     for (var scope :
         List.of(
-            new Scope.Fabric(),
-            new Scope.OfMemberCluster("shanghai"),
-            new Scope.OfExports("beijing"))) {
+            new ReplicationScope.Fabric(),
+            new ReplicationScope.OfMemberCluster("shanghai"),
+            new ReplicationScope.OfExports("beijing"))) {
       var slots =
           network.connector(HOST).replica.records().records(scope).stream()
               .map(SignedRecord::slotHash)
@@ -350,8 +356,8 @@ class HostileMemberTest {
       assertThat(network.inject(SUZHOU, HOST, new GossipMessage.Pull(scope, slots)))
           .singleElement()
           .isInstanceOfSatisfying(
-              ReplicaEffect.Rejected.class,
-              each -> assertThat(each.cause()).isEqualTo(RejectionReason.NOT_GRANTED));
+              ReplicationEffect.Rejected.class,
+              each -> assertThat(each.cause()).isEqualTo(GossipRejectionReason.NOT_GRANTED));
     }
   }
 
@@ -367,7 +373,7 @@ class HostileMemberTest {
 
     for (int i = 0; i < 5_000; i++) {
       target.on(
-          new ReplicaInput.RemoteClusterDatagram(
+          new ReplicationInputEvent.RemoteClusterDatagram(
               ClusterSetNetwork.controlAddress(SUZHOU), datagram));
     }
     assertThat(target.signatureChecks)
@@ -390,7 +396,7 @@ class HostileMemberTest {
 
     network
         .edge(SHANGHAI)
-        .on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
+        .on(new ReplicationInputEvent.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
     network.run(2);
 
     var connector = network.connector(SHANGHAI).replica;
@@ -417,7 +423,7 @@ class HostileMemberTest {
 
     network
         .edge(SHANGHAI)
-        .on(new ReplicaInput.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
+        .on(new ReplicationInputEvent.UnderlayChanged(List.of(IpAddress.parse("192.168.1.2"))));
     network.run(2);
 
     var victim = network.connector(SHANGHAI);
@@ -435,7 +441,7 @@ class HostileMemberTest {
             SHANGHAI.sign(edge, SHANGHAI.profile(), 2),
             edge.sign(
                 ClusterSetAdmission.subject("beijing", "shanghai"),
-                new Scope.ClusterSet(),
+                new ReplicationScope.ClusterSet(),
                 LATEST,
                 SHANGHAI.admission()));
     var connector = network.connector(SHANGHAI);
@@ -443,10 +449,11 @@ class HostileMemberTest {
     for (var record : records) {
       var datagram = SignedDatagram.sign(edge, new GossipMessage.Push(List.of(record.bytes())));
       assertThat(
-              connector.on(new ReplicaInput.Datagram(ClusterSetNetwork.fabricAddress(1), datagram)))
+              connector.on(
+                  new ReplicationInputEvent.Datagram(ClusterSetNetwork.fabricAddress(1), datagram)))
           .anyMatch(each ->
-              each instanceof ReplicaEffect.Rejected(_, var cause, _)
-                  && cause == RejectionReason.DELETED);
+              each instanceof ReplicationEffect.Rejected(_, var cause, _)
+                  && cause == GossipRejectionReason.DELETED);
     }
 
     assertThat(connector.everStored).doesNotContainAnyElementsOf(records);
@@ -484,7 +491,7 @@ class HostileMemberTest {
   private static SignedRecord export(Signer writer, TestCluster cluster, ServiceSpec spec) {
     return writer.sign(
         ExportedService.subject(cluster.name(), spec.id()),
-        new Scope.OfExports(cluster.name()),
+        new ReplicationScope.OfExports(cluster.name()),
         LATEST,
         new ExportedService(spec));
   }

@@ -21,10 +21,10 @@ import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.TestRecords;
@@ -34,7 +34,7 @@ import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.LiveRecordRosters;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.testing.TestPayloads;
 import java.time.Instant;
@@ -57,13 +57,13 @@ class PolicyReplicationTest {
   private static final Signer FIRST = TestKeys.signer(101);
   private static final Signer SECOND = TestKeys.signer(102);
   private static final Signer UNLISTED = TestKeys.signer(103);
-  private static final Subject SELF = TestRecords.node(1);
-  private static final Subject PEER = TestRecords.node(2);
+  private static final RecordSubjectId SELF = TestRecords.node(1);
+  private static final RecordSubjectId PEER = TestRecords.node(2);
 
   private final Random random = new Random(1);
   private final Map<Bytes, SignedRecord> saved = new HashMap<>();
-  private final List<ReplicaEffect> effects = new ArrayList<>();
-  private RecordReplica replica = replica(new IndexedRecordSet());
+  private final List<ReplicationEffect> effects = new ArrayList<>();
+  private RecordReplicationStateMachine replica = replica(new IndexedRecordSet());
   private TrustedPolicies policies = TrustedPolicies.NONE;
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private long sequence;
@@ -149,9 +149,9 @@ class PolicyReplicationTest {
     assertThat(PersistentSortedMap.changedKeysBetween(before, known())).containsExactly("shop/c");
     assertThat(known().get("shop/a")).isSameAs(before.get("shop/a"));
     assertThat(effects)
-        .filteredOn(ReplicaEffect.SavePolicySnapshot.class::isInstance)
+        .filteredOn(ReplicationEffect.SavePolicySnapshot.class::isInstance)
         .singleElement()
-        .matches(save -> ((ReplicaEffect.SavePolicySnapshot) save).added().size() == 2);
+        .matches(save -> ((ReplicationEffect.SavePolicySnapshot) save).added().size() == 2);
   }
 
   @Test
@@ -215,7 +215,9 @@ class PolicyReplicationTest {
       store(snapshot(writer, "web", "a"));
       store(nodePods(writer, 1));
     }
-    store(List.of(sign(TestKeys.signer(2), new Scope.OfNode(SELF), SELF, addresses(1, 0))));
+    store(
+        List.of(
+            sign(TestKeys.signer(2), new ReplicationScope.OfNode(SELF), SELF, addresses(1, 0))));
     assertThat(policies).isEqualTo(TrustedPolicies.NONE);
 
     store(List.of(snapshot(FIRST, "web", "a").getLast()));
@@ -251,17 +253,17 @@ class PolicyReplicationTest {
 
   @Test
   void recordsStayOutOfViewAndAreDeletedWithTheirNode() {
-    var scope = new Scope.OfNode(PEER);
+    var scope = new ReplicationScope.OfNode(PEER);
     var records = snapshot(FIRST, "web", "a");
     records.addAll(nodePods(FIRST, 250));
     records.add(sign(TestKeys.signer(2), scope, PEER, addresses(1, 0)));
     store(records);
     assertThat(effects)
-        .noneMatch(ReplicaEffect.ViewUpdated.class::isInstance)
-        .anyMatch(ReplicaEffect.PoliciesUpdated.class::isInstance);
+        .noneMatch(ReplicationEffect.ViewUpdated.class::isInstance)
+        .anyMatch(ReplicationEffect.PoliciesUpdated.class::isInstance);
     assertThat(records).noneMatch(record -> record.scope().spansClusters());
 
-    var grant = LiveRecordRosters.hash(RecordType.NODE_GRANT, PEER);
+    var grant = LiveRecordListsByWriter.hash(RecordType.NODE_GRANT, PEER);
     store(List.of(sign(ROOT, scope, PEER, roster(1, Set.of(grant)))));
     assertThat(replica.view().stored(scope)).noneMatch(each -> each.header().type().isPolicy());
     assertThat(peerPods()).hasSize(250);
@@ -275,36 +277,36 @@ class PolicyReplicationTest {
 
   @Test
   void splitsAddressesAndRewritesOnePartForOnePod() {
-    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(250, 0)));
     assertThat(written()).isGreaterThan(1);
     assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(250, 0).entries());
 
     reboot(new IndexedRecordSet(replica.records().records()));
     assertThat(ownAddresses()).hasSize(250);
-    on(new ReplicaInput.LocalRecordChanged(addresses(250, 1)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(250, 1)));
     assertThat(written()).isEqualTo(1);
-    on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(0, 0)));
     assertThat(ownAddresses()).isEmpty();
   }
 
   @Test
   void signsNothingForUnchangedAddressesAfterReboot() {
-    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(250, 0)));
     reboot(new IndexedRecordSet(replica.records().records()));
-    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(250, 0)));
 
     assertThat(written()).isZero();
   }
 
   @Test
   void withdrawnAddressesAreAbsentUntilNodeReportsAgain() {
-    on(new ReplicaInput.LocalRecordChanged(addresses(250, 0)));
-    on(new ReplicaInput.LocalRecordChanged(PodAddresses.WITHDRAWN));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(250, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(PodAddresses.WITHDRAWN));
     assertThat(policies.podAddresses()).doesNotContainKey(SELF);
 
     reboot(new IndexedRecordSet(replica.records().records()));
     assertThat(policies.podAddresses()).doesNotContainKey(SELF);
-    on(new ReplicaInput.LocalRecordChanged(addresses(0, 0)));
+    on(new ReplicationInputEvent.LocalRecordChanged(addresses(0, 0)));
     assertThat(ownAddresses()).isEmpty();
   }
 
@@ -313,28 +315,28 @@ class PolicyReplicationTest {
     long records = 0;
     for (int change = 1; change <= 200; change++) {
       now = now.plusMillis(50);
-      on(new ReplicaInput.LocalRecordChanged(addresses(3, change)));
+      on(new ReplicationInputEvent.LocalRecordChanged(addresses(3, change)));
       records += written();
     }
     var quota = RecordQuota.NODE.rate();
     assertThat(2 * records).isLessThanOrEqualTo((quota.burst() + 10L * quota.tokens()) / 2);
 
     now = now.plusSeconds(1);
-    on(new ReplicaInput.Tick());
+    on(new ReplicationInputEvent.Tick());
     assertThat(ownAddresses()).containsExactlyInAnyOrderElementsOf(addresses(3, 200).entries());
   }
 
   @Test
   void publishesEachAddressWithinOneSecondWhileManyPodsRestart() {
     var entries = new ArrayList<>(addresses(100, 0).entries());
-    on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+    on(new ReplicationInputEvent.LocalRecordChanged(new PodAddresses(entries)));
     var random = new Random(1);
     var waitingSince = new HashMap<PodAddresses.Entry, Integer>();
     int restarted = 0;
     for (int millis = 0; restarted < 100 || !waitingSince.isEmpty(); millis += 100) {
       now = now.plusMillis(100);
       if (millis % 500 == 0) {
-        on(new ReplicaInput.Tick());
+        on(new ReplicationInputEvent.Tick());
       }
       if (restarted < 100 && random.nextInt(8) == 0) {
         var old = entries.get(restarted);
@@ -342,7 +344,7 @@ class PolicyReplicationTest {
             new PodAddresses.Entry(old.pod(), old.uid(), pod(300 + restarted, "").addresses());
         entries.set(restarted++, moved);
         waitingSince.put(moved, millis);
-        on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+        on(new ReplicationInputEvent.LocalRecordChanged(new PodAddresses(entries)));
       }
       ownAddresses().forEach(waitingSince::remove);
       for (int since : waitingSince.values()) {
@@ -355,10 +357,10 @@ class PolicyReplicationTest {
   void skipsAndReportsAddressesThatCannotBeEncoded() {
     var entries = new ArrayList<>(addresses(1, 0).entries());
     entries.add(new PodAddresses.Entry("x".repeat(400), "", List.of()));
-    on(new ReplicaInput.LocalRecordChanged(new PodAddresses(entries)));
+    on(new ReplicationInputEvent.LocalRecordChanged(new PodAddresses(entries)));
 
     assertThat(ownAddresses()).isEqualTo(addresses(1, 0).entries());
-    assertThat(effects).anyMatch(ReplicaEffect.Rejected.class::isInstance);
+    assertThat(effects).anyMatch(ReplicationEffect.Rejected.class::isInstance);
   }
 
   /** Returns the addresses of some pods, of which the first has restarted a number of times. */
@@ -396,7 +398,9 @@ class PolicyReplicationTest {
   private long written() {
     return effects.stream()
         .flatMap(each ->
-            each instanceof ReplicaEffect.Store(var records) ? records.stream() : Stream.empty())
+            each instanceof ReplicationEffect.Store(var records)
+                ? records.stream()
+                : Stream.empty())
         .count();
   }
 
@@ -435,7 +439,7 @@ class PolicyReplicationTest {
   private List<SignedRecord> nodePods(Signer writer, int count) {
     var pods = byId(IntStream.range(0, count).mapToObj(i -> pod(i, "web")).toList());
     return PolicyRecordPacker.nodePods(pods, _ -> {}).stream()
-        .map(part -> sign(writer, new Scope.OfNode(PEER), part.subject(PEER), part))
+        .map(part -> sign(writer, new ReplicationScope.OfNode(PEER), part.subject(PEER), part))
         .toList();
   }
 
@@ -458,29 +462,31 @@ class PolicyReplicationTest {
     var version = new RecordVersion(1, ++sequence);
     var node = TestRecords.node(number);
     return ROOT.sign(
-        new RecordHeader(grant.type(), node, ROOT.key(), new Scope.OfNode(node), version, 1),
+        new RecordHeader(
+            grant.type(), node, ROOT.key(), new ReplicationScope.OfNode(node), version, 1),
         grant);
   }
 
   private SignedRecord inFabric(String uid, Payload payload) {
-    return sign(ROOT, new Scope.Fabric(), new Subject("beijing", uid), payload);
+    return sign(ROOT, new ReplicationScope.Fabric(), new RecordSubjectId("beijing", uid), payload);
   }
 
-  private SignedRecord sign(Signer writer, Scope scope, Subject subject, Payload payload) {
+  private SignedRecord sign(
+      Signer writer, ReplicationScope scope, RecordSubjectId subject, Payload payload) {
     return writer.sign(subject, scope, new RecordVersion(1, ++sequence), payload);
   }
 
   private void store(List<SignedRecord> records) {
-    on(new ReplicaInput.RecordsPublished(records));
+    on(new ReplicationInputEvent.RecordsPublished(records));
   }
 
-  private void on(ReplicaInput input) {
+  private void on(ReplicationInputEvent input) {
     effects.clear();
     effects.addAll(replica.on(input, now, random));
     for (var effect : effects) {
-      if (effect instanceof ReplicaEffect.PoliciesUpdated(var updated)) {
+      if (effect instanceof ReplicationEffect.PoliciesUpdated(var updated)) {
         policies = updated;
-      } else if (effect instanceof ReplicaEffect.SavePolicySnapshot(var added, var removed)) {
+      } else if (effect instanceof ReplicationEffect.SavePolicySnapshot(var added, var removed)) {
         added.forEach(record -> saved.put(record.hash(), record));
         removed.forEach(saved::remove);
       }
@@ -492,12 +498,12 @@ class PolicyReplicationTest {
     replica = replica(stored);
     replica.restorePolicySnapshot(List.copyOf(saved.values()));
     replica.start(List.of(), now, random);
-    on(new ReplicaInput.Tick());
+    on(new ReplicationInputEvent.Tick());
   }
 
-  private static RecordReplica replica(IndexedRecordSet stored) {
-    return new RecordReplica(
-        new RecordReplica.Identity(SELF, TestKeys.signer(1), ROOT.key()),
+  private static RecordReplicationStateMachine replica(IndexedRecordSet stored) {
+    return new RecordReplicationStateMachine(
+        new RecordReplicationStateMachine.Identity(SELF, TestKeys.signer(1), ROOT.key()),
         stored,
         new RecordVersion(1, 0),
         new RecordVerifier(),

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.RejectionReason;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
@@ -47,7 +47,8 @@ class TwoCloudNodesTest {
   private final SplittableRandom random = new SplittableRandom(1);
   private final ArrayDeque<Runnable> inFlight = new ArrayDeque<>();
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
-  private final List<RecordReplica> replicas = List.of(newReplica(0), newReplica(1));
+  private final List<RecordReplicationStateMachine> replicas =
+      List.of(newReplica(0), newReplica(1));
   private double loss;
   private int rateLimited;
 
@@ -105,8 +106,11 @@ class TwoCloudNodesTest {
       var effects =
           replicas
               .get(1 - from)
-              .on(new ReplicaInput.Datagram(TestRecords.address(from), bytes), now, random);
-      accepted += effects.stream().filter(ReplicaEffect.Store.class::isInstance).count();
+              .on(
+                  new ReplicationInputEvent.Datagram(TestRecords.address(from), bytes),
+                  now,
+                  random);
+      accepted += effects.stream().filter(ReplicationEffect.Store.class::isInstance).count();
     }
     return accepted;
   }
@@ -115,7 +119,7 @@ class TwoCloudNodesTest {
     for (int index = 0; index < 2; index++) {
       on(
           index,
-          new ReplicaInput.ReachablePeersChanged(
+          new ReplicationInputEvent.ReachablePeersChanged(
               new TreeSet<>(Set.of(TestRecords.node(1 - index)))));
     }
   }
@@ -130,7 +134,7 @@ class TwoCloudNodesTest {
         inFlight.remove().run();
       }
       if (step % 25 == 0) {
-        on(step / 25 % 2, new ReplicaInput.Tick());
+        on(step / 25 % 2, new ReplicationInputEvent.Tick());
       }
     }
   }
@@ -138,27 +142,28 @@ class TwoCloudNodesTest {
   private void publish(int index, int from, int to, IntFunction<SignedRecord> records) {
     on(
         index,
-        new ReplicaInput.RecordsPublished(IntStream.range(from, to).mapToObj(records).toList()));
+        new ReplicationInputEvent.RecordsPublished(
+            IntStream.range(from, to).mapToObj(records).toList()));
   }
 
-  private void on(int index, ReplicaInput input) {
+  private void on(int index, ReplicationInputEvent input) {
     for (var effect : replicas.get(index).on(input, now, random)) {
-      if (effect instanceof ReplicaEffect.Send(_, var bytes) && random.nextDouble() >= loss) {
-        inFlight.add(
-            () -> on(1 - index, new ReplicaInput.Datagram(TestRecords.address(index), bytes)));
-      } else if (effect instanceof ReplicaEffect.Rejected(_, var cause, _)
-          && cause == RejectionReason.RATE) {
+      if (effect instanceof ReplicationEffect.Send(_, var bytes) && random.nextDouble() >= loss) {
+        inFlight.add(() ->
+            on(1 - index, new ReplicationInputEvent.Datagram(TestRecords.address(index), bytes)));
+      } else if (effect instanceof ReplicationEffect.Rejected(_, var cause, _)
+          && cause == GossipRejectionReason.RATE) {
         rateLimited++;
       }
     }
   }
 
-  private RecordReplica newReplica(int number) {
+  private RecordReplicationStateMachine newReplica(int number) {
     var self =
-        new RecordReplica.Identity(
+        new RecordReplicationStateMachine.Identity(
             TestRecords.node(number), TestKeys.signer(number), AUTHORITY.key());
     var replica =
-        new RecordReplica(
+        new RecordReplicationStateMachine(
             self,
             new IndexedRecordSet(),
             new RecordVersion(1, 0),
@@ -166,7 +171,7 @@ class TwoCloudNodesTest {
             GossipSettings.DEFAULT);
     var settings =
         AUTHORITY.sign(
-            new Subject("beijing", "fabric"),
+            new RecordSubjectId("beijing", "fabric"),
             TestRecords.FABRIC,
             new RecordVersion(1, 1),
             TestRecords.settings("beijing"));
@@ -192,7 +197,9 @@ class TwoCloudNodesTest {
     var payload =
         TestPayloads.grant(
             "node" + node,
-            node == 1 ? new TreeSet<>(Set.of(Role.CONNECTOR, Role.AGENT)) : template.roles(),
+            node == 1
+                ? new TreeSet<>(Set.of(NodeRole.CONNECTOR, NodeRole.AGENT))
+                : template.roles(),
             template.site(),
             "",
             "",

@@ -8,10 +8,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.testing.TestKeys;
@@ -30,8 +30,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class SignedRecordTest {
   private static final RecordSigner SIGNER = TestKeys.signer(1);
-  private static final Subject EDGE1 = new Subject("beijing", "edge1");
-  private static final Scope FABRIC = new Scope.Fabric();
+  private static final RecordSubjectId EDGE1 = new RecordSubjectId("beijing", "edge1");
+  private static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
   private static final RecordVersion VERSION = new RecordVersion(0, 1);
   private static final Payload ENDPOINT = new Payload.Endpoint(List.of(), 500, 1);
 
@@ -79,7 +79,9 @@ class SignedRecordTest {
   void doesNotSignInvalidPayload() {
     var outOfRange = new Payload.Endpoint(List.of(), 0, 1);
     var crowd =
-        IntStream.range(0, 2_000).mapToObj(i -> new Subject("beijing", "node" + i)).toList();
+        IntStream.range(0, 2_000)
+            .mapToObj(i -> new RecordSubjectId("beijing", "node" + i))
+            .toList();
     var tooLarge = new Payload.Community("crowd", new TreeSet<>(crowd));
 
     assertThatThrownBy(() -> SIGNER.sign(EDGE1, FABRIC, VERSION, outOfRange))

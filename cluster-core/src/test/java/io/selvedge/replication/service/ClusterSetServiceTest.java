@@ -14,8 +14,8 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Port;
@@ -69,7 +69,7 @@ class ClusterSetServiceTest {
     assertThat(merged.ports()).containsExactly(TCP, UDP, sctp);
     assertThat(merged.conflicts())
         .singleElement()
-        .extracting(ConditionCause::message)
+        .extracting(ServiceExportConditionReason::message)
         .asString()
         .contains(
             "cluster old (oldest export, created 1970-01-01T00:00:01Z) has [tcp:42/TCP,"
@@ -123,7 +123,7 @@ class ClusterSetServiceTest {
     assertThat(merged.appProtocols()).isEqualTo(Map.of(WEB, "http"));
     assertThat(merged.families()).containsExactly(IpFamily.IPV6, IpFamily.IPV4);
     assertThat(merged.conflicts())
-        .extracting(ConditionCause::reason)
+        .extracting(ServiceExportConditionReason::reason)
         .containsExactly(
             "PortConflict",
             "TypeConflict",
@@ -143,7 +143,7 @@ class ClusterSetServiceTest {
               ClusterSetFixture.withAffinity(exported(service, 1), 10),
               ClusterSetFixture.withAffinity(exported(service, 2), 20));
 
-      assertThat(merged.conflicts().stream().map(ConditionCause::reason).toList())
+      assertThat(merged.conflicts().stream().map(ServiceExportConditionReason::reason).toList())
           .isEqualTo(merged.isHeadless() ? List.of() : List.of("SessionAffinityConfigConflict"));
     }
   }

@@ -16,13 +16,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import io.selvedge.testing.TestCluster;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,7 +38,7 @@ class TrustedServiceExportReaderTest {
   private final GlobalServiceFixture set = new GlobalServiceFixture();
   private final IndexedRecordSet stored = new IndexedRecordSet();
   private final TrustedServiceExportReader reader = new TrustedServiceExportReader();
-  private TrustedExports exports = TrustedExports.NONE;
+  private TrustedServiceExports exports = TrustedServiceExports.NONE;
 
   @Test
   void followsStoredAndRemovedRecords() {
@@ -53,7 +53,8 @@ class TrustedServiceExportReaderTest {
     List.of(first, second).forEach(reader::markChanged);
     assertThat(read().names()).containsExactly("shop/cart");
 
-    assertThat(reader.read(stored, ClusterSetView.NONE)).isEqualTo(TrustedExports.NONE);
+    assertThat(reader.read(stored, TrustedClusterSetView.NONE))
+        .isEqualTo(TrustedServiceExports.NONE);
   }
 
   @Test
@@ -169,14 +170,15 @@ class TrustedServiceExportReaderTest {
         .map(part ->
             signer.sign(
                 ExportedService.subject(cluster.name(), part.getKey()),
-                new Scope.OfExports(cluster.name()),
+                new ReplicationScope.OfExports(cluster.name()),
                 new RecordVersion(1, 1),
                 part.getValue()))
         .toList();
   }
 
   private void assertRejected(SignedRecord record, String reason) {
-    assertThat(ExportLimitCheck.violation(record.decode().orElseThrow(), set.view.clusterSet()))
+    assertThat(
+            ServiceExportLimitCheck.violation(record.decode().orElseThrow(), set.view.clusterSet()))
         .contains(reason);
     stored.merge(record);
     reader.markChanged(record);
@@ -192,7 +194,7 @@ class TrustedServiceExportReaderTest {
       RecordSigner writer, TestCluster subject, ServiceSpec service) {
     return writer.sign(
         ExportedService.subject(subject.name(), service.id()),
-        new Scope.OfExports("shanghai"),
+        new ReplicationScope.OfExports("shanghai"),
         new RecordVersion(1, 1),
         new ExportedService(service));
   }

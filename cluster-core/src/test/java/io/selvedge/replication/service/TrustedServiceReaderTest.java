@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordSigner;
@@ -130,7 +130,7 @@ class TrustedServiceReaderTest {
 
   private static ServiceSpec.Pod pod(int number) {
     return new ServiceSpec.Pod(
-        new Subject("beijing", "%036d".formatted(number)),
+        new RecordSubjectId("beijing", "%036d".formatted(number)),
         "node-exporter-7d9f8b6c5d-" + number,
         Cidr.parse("10.128.0.0/9").address(number),
         ServiceSpec.PodAttributes.DEFAULT.withHints(
@@ -141,7 +141,7 @@ class TrustedServiceReaderTest {
     var record =
         writer.sign(
             ServiceRecordSplitter.subject("beijing", part),
-            Scope.OfService.of(part),
+            ReplicationScope.OfService.of(part),
             new RecordVersion(1, ++sequence),
             spec);
     stored.merge(record);

@@ -8,10 +8,10 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -28,15 +28,16 @@ class RevokedKeyExtractorTest {
   private static final Signer AUTHORITY = TestKeys.signer(101);
   private static final RecordPublicKey LOST = TestKeys.signer(2).key();
   private static final RecordPublicKey OTHER = TestKeys.signer(3).key();
-  private static final Subject SUBJECT = new Subject("beijing", "key:" + LOST.hex());
+  private static final RecordSubjectId SUBJECT =
+      new RecordSubjectId("beijing", "key:" + LOST.hex());
 
   private final IndexedRecordSet stored = new IndexedRecordSet();
 
   RevokedKeyExtractorTest() {
     stored.merge(
         ROOT.sign(
-            new Subject("beijing", "trust"),
-            new Scope.Fabric(),
+            new RecordSubjectId("beijing", "trust"),
+            new ReplicationScope.Fabric(),
             new RecordVersion(1, 1),
             new Payload.TrustBundle(List.of(AUTHORITY.key()))));
     stored.merge(revocation(1, LOST, "lost"));
@@ -63,7 +64,7 @@ class RevokedKeyExtractorTest {
         AUTHORITY.sign(
             RecordType.REVOCATION,
             SUBJECT,
-            new Scope.Fabric(),
+            new ReplicationScope.Fabric(),
             new RecordVersion(1, 2),
             Bytes.of(new byte[] {-1})));
     assertThat(view().isRevoked(LOST)).isTrue();
@@ -74,19 +75,22 @@ class RevokedKeyExtractorTest {
     stored.merge(
         TestKeys.signer(9)
             .sign(
-                new Subject("beijing", "key:" + OTHER.hex()),
-                new Scope.Fabric(),
+                new RecordSubjectId("beijing", "key:" + OTHER.hex()),
+                new ReplicationScope.Fabric(),
                 new RecordVersion(1, 1),
                 new Revocation(OTHER, "")));
     assertThat(view().isRevoked(OTHER)).isFalse();
   }
 
-  private View view() {
-    return View.of(stored.decoded(), ROOT.key());
+  private TrustedFabricView view() {
+    return TrustedFabricView.of(stored.decoded(), ROOT.key());
   }
 
   private static SignedRecord revocation(long sequence, RecordPublicKey key, String reason) {
     return AUTHORITY.sign(
-        SUBJECT, new Scope.Fabric(), new RecordVersion(1, sequence), new Revocation(key, reason));
+        SUBJECT,
+        new ReplicationScope.Fabric(),
+        new RecordVersion(1, sequence),
+        new Revocation(key, reason));
   }
 }

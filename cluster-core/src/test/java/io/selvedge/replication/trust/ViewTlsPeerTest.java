@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class ViewTlsPeerTest {
   private final List<DecodedRecord> records =
       new ArrayList<>(Fabrics.of(List.of(edge(1), edge(2)), Map.of()));
-  private final View before = Fabrics.view(records);
+  private final TrustedFabricView before = Fabrics.view(records);
   private final NodeGrant cloud = grant(0);
   private final NodeGrant edge = grant(1);
 
@@ -56,7 +56,7 @@ class ViewTlsPeerTest {
   @Test
   void reportsRevokedNodeOnceAfterIncrementalUpdate() {
     revoke(Fabrics.AUTHORITY);
-    var fabric = new Scope.Fabric();
+    var fabric = new ReplicationScope.Fabric();
     var view = before.update(Map.of(fabric, Fabrics.view(records).stored(fabric)));
     for (var self : List.of(cloud, edge)) {
       assertThat(view.rejectedSince(before, self)).containsExactly(fabricAddress(2));
@@ -76,13 +76,14 @@ class ViewTlsPeerTest {
         Fabrics.decoded(
             subject(2),
             writer,
-            new Scope.Fabric(),
+            new ReplicationScope.Fabric(),
             Revocation.ofNode(Fabrics.key(2), owner),
             9_999));
   }
 
-  private View withoutGrant() {
-    records.removeIf(record -> record.header().scope().equals(new Scope.OfNode(subject(2))));
+  private TrustedFabricView withoutGrant() {
+    records.removeIf(
+        record -> record.header().scope().equals(new ReplicationScope.OfNode(subject(2))));
     return Fabrics.view(records);
   }
 

@@ -39,7 +39,7 @@ final class DnsForwarder {
 
   private final ResolverSettings settings;
   private final UpstreamServers upstreams;
-  private final ResolverIo io;
+  private final DnsResolverIo io;
   private final DnsCounters counts;
   private final Map<QuestionWithFlags, List<WaitingClient>> inFlight = new HashMap<>();
   private final Map<IpAddress, Integer> waitingByClient = new HashMap<>();
@@ -57,7 +57,7 @@ final class DnsForwarder {
   private record WaitingClient(IpAddress client, boolean tcp, Listener listener) {}
 
   DnsForwarder(
-      ResolverSettings settings, UpstreamServers upstreams, ResolverIo io, DnsCounters counts) {
+      ResolverSettings settings, UpstreamServers upstreams, DnsResolverIo io, DnsCounters counts) {
     this.settings = settings;
     this.upstreams = upstreams;
     this.io = io;

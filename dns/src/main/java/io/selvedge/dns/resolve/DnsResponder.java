@@ -11,9 +11,9 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.zone.DnsZoneAnswer;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.dns.zone.LocalDnsZones;
-import io.selvedge.dns.zone.ZoneSettings;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.net.InetSocketAddress;
@@ -38,22 +38,22 @@ public final class DnsResponder {
   private final DnsCounters counts;
   private final UpstreamServers upstreams;
   private final DnsForwarder forwarder;
-  private final ServerCookies cookies;
+  private final DnsServerCookies cookies;
   private final ResponseRateCounter rates;
-  private final QueryLog log;
+  private final DnsQueryLog log;
   private final ZoneAnswerCache zoneCache = new ZoneAnswerCache();
   private final DnsResponseWriter writer = new DnsResponseWriter();
   private LocalDnsZones zones;
 
   public DnsResponder(
-      ResolverSettings settings, ServiceDnsSnapshot facts, ResolverIo io, DnsCounters counts) {
+      ResolverSettings settings, ServiceDnsSnapshot facts, DnsResolverIo io, DnsCounters counts) {
     this.settings = settings;
     this.counts = counts;
     this.upstreams = new UpstreamServers(forwards(settings, facts), io);
     this.forwarder = new DnsForwarder(settings, upstreams, io, counts);
-    this.cookies = new ServerCookies(io);
+    this.cookies = new DnsServerCookies(io);
     this.rates = new ResponseRateCounter(io);
-    this.log = new QueryLog(io);
+    this.log = new DnsQueryLog(io);
     this.zones = new LocalDnsZones(settings.zones(), facts);
   }
 
@@ -77,7 +77,7 @@ public final class DnsResponder {
             forwards.put(
                 DomainName.parse(zone),
                 servers.stream()
-                    .map(FabricDns::parseServer)
+                    .map(FabricDnsSettings::parseServer)
                     .map(server ->
                         new InetSocketAddress(server.address().toInetAddress(), server.port()))
                     .distinct()
@@ -90,7 +90,7 @@ public final class DnsResponder {
     return upstreams;
   }
 
-  public QueryLog log() {
+  public DnsQueryLog log() {
     return log;
   }
 
@@ -99,7 +99,7 @@ public final class DnsResponder {
    * Sends at most one response, either immediately or within a few seconds. The caller may reuse
    * the buffer as soon as this method returns.
    */
-  public void respond(DnsQuery query, int size, DnsQueryOrigin requester) {
+  public void respond(DnsQuery query, int size, DnsReplyChannel requester) {
     var fault = query.read(size);
     if (fault == null) {
       counts.add(DnsCounters.DropReason.MALFORMED);
@@ -109,7 +109,7 @@ public final class DnsResponder {
       send(query, requester, EncodedDnsAnswer.empty(fault), DnsResponseSource.SERVER);
     } else if (!query.isOrdinary()
         || (!requester.client().local()
-            && !ZoneSettings.spansClusters(query.request().question().name()))) {
+            && !DnsZoneSettings.spansClusters(query.request().question().name()))) {
       send(query, requester, REFUSED_ANSWER, DnsResponseSource.SERVER);
     } else {
       var known = zoneCache.get(query);
@@ -127,7 +127,7 @@ public final class DnsResponder {
    * attacker can exhaust a client's limit by spoofing its address, and the truncated response makes
    * the real client retry over TCP, which is not limited.
    */
-  private boolean isWithinRate(DnsQuery query, DnsQueryOrigin requester) {
+  private boolean isWithinRate(DnsQuery query, DnsReplyChannel requester) {
     var client = requester.client();
     int rate = client.local() ? settings.podRate() : settings.externalRate();
     if (rate == 0
@@ -142,7 +142,7 @@ public final class DnsResponder {
     return number <= rate;
   }
 
-  private void lookUp(DnsQuery query, DnsQueryOrigin requester) {
+  private void lookUp(DnsQuery query, DnsReplyChannel requester) {
     var request = query.request();
     var localAnswer = answerLocally(request.question());
     if (localAnswer != null && localAnswer.alias() == null) {
@@ -181,7 +181,7 @@ public final class DnsResponder {
     // A stub domain can lead to another implementation of the Multi-Cluster Services API.
     if (answer != null
         && answer.sections().rcode() == Rcode.NXDOMAIN
-        && question.name().isIn(ZoneSettings.CLUSTER_SET)
+        && question.name().isIn(DnsZoneSettings.CLUSTER_SET)
         && upstreams.hasZoneForward(question.name())) {
       return null;
     }
@@ -221,7 +221,10 @@ public final class DnsResponder {
   }
 
   private void send(
-      DnsQuery query, DnsQueryOrigin requester, EncodedDnsAnswer answer, DnsResponseSource origin) {
+      DnsQuery query,
+      DnsReplyChannel requester,
+      EncodedDnsAnswer answer,
+      DnsResponseSource origin) {
     var client = requester.client();
     var cookie = query.cookie();
     int limit =

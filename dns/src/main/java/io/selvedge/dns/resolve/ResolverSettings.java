@@ -3,7 +3,7 @@
 package io.selvedge.dns.resolve;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,7 @@ import java.util.Map;
  *     or /56); 0 for no limit
  */
 public record ResolverSettings(
-    ZoneSettings zones,
+    DnsZoneSettings zones,
     Map<DomainName, List<InetSocketAddress>> forwards,
     Duration serveStale,
     boolean lastKnownGood,

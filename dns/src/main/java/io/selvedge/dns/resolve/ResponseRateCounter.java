@@ -12,18 +12,18 @@ import java.util.Arrays;
 final class ResponseRateCounter {
   private static final int BUCKETS = 1 << 12;
 
-  private final ResolverIo io;
+  private final DnsResolverIo io;
   private final long salt;
   private final int[] counts = new int[2 * BUCKETS];
   private long second;
 
-  ResponseRateCounter(ResolverIo io) {
+  ResponseRateCounter(DnsResolverIo io) {
     this.io = io;
     this.salt = io.random() | 1;
   }
 
   /** Counts one response and returns the client's total for the current second, starting at 1. */
-  int count(DnsQueryOrigin.Client client) {
+  int count(DnsReplyChannel.Client client) {
     long now = io.millis() / 1_000;
     if (now != second) {
       second = now;

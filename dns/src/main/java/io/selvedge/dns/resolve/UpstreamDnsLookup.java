@@ -35,10 +35,10 @@ final class UpstreamDnsLookup {
 
   private final QuestionWithFlags request;
   private final List<Upstream> remaining;
-  private final ResolverIo io;
+  private final DnsResolverIo io;
   private final Consumer<DnsResponse> onTruncated;
   private final Consumer<@Nullable DnsResponse> done;
-  private final List<ResolverIo.Cancellable> operations = new ArrayList<>();
+  private final List<DnsResolverIo.Cancellable> operations = new ArrayList<>();
   private final Map<Upstream, Long> waitingSince = new HashMap<>();
   private final Set<Upstream> queriedOverTcp = new HashSet<>();
   private int attempt;
@@ -57,7 +57,7 @@ final class UpstreamDnsLookup {
   UpstreamDnsLookup(
       QuestionWithFlags request,
       List<Upstream> upstreams,
-      ResolverIo io,
+      DnsResolverIo io,
       Consumer<DnsResponse> onTruncated,
       Consumer<@Nullable DnsResponse> done) {
     this.request = request;
@@ -173,7 +173,7 @@ final class UpstreamDnsLookup {
   }
 
   private void finish(@Nullable DnsResponse answer) {
-    operations.forEach(ResolverIo.Cancellable::cancel);
+    operations.forEach(DnsResolverIo.Cancellable::cancel);
     waitingSince.forEach((upstream, since) -> {
       if (io.millis() - since >= RETRY_MILLIS) {
         upstream.failed();

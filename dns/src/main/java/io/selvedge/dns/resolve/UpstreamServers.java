@@ -8,7 +8,7 @@ import io.selvedge.dns.message.DnsResponse;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.model.EnumNames;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.net.InetSocketAddress;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,7 +33,7 @@ public final class UpstreamServers {
 
   private static final long NO_EDNS_MILLIS = 600_000;
 
-  private final ResolverIo io;
+  private final DnsResolverIo io;
   private final Map<InetSocketAddress, Upstream> known = new HashMap<>();
   private Map<DomainName, List<InetSocketAddress>> forwards;
   private List<InetSocketAddress> hostServers = List.of();
@@ -79,7 +79,8 @@ public final class UpstreamServers {
     private Upstream(InetSocketAddress address) {
       this.address = address;
       // A check of the local stub resolver causes little traffic, and it is often disabled.
-      this.suspect = address.getAddress().equals(PodDnsAddresses.STUB_RESOLVER.toInetAddress());
+      this.suspect =
+          address.getAddress().equals(NodeDnsServerAddresses.STUB_RESOLVER.toInetAddress());
     }
 
     InetSocketAddress address() {
@@ -181,7 +182,7 @@ public final class UpstreamServers {
     }
   }
 
-  UpstreamServers(Map<DomainName, List<InetSocketAddress>> forwards, ResolverIo io) {
+  UpstreamServers(Map<DomainName, List<InetSocketAddress>> forwards, DnsResolverIo io) {
     this.forwards = forwards;
     this.io = io;
   }

@@ -5,8 +5,8 @@ package io.selvedge.dns.server;
 import io.netty.buffer.ByteBuf;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.resolve.DnsCounters;
-import io.selvedge.dns.resolve.DnsQueryOrigin;
-import io.selvedge.dns.resolve.DnsQueryOrigin.Client;
+import io.selvedge.dns.resolve.DnsReplyChannel;
+import io.selvedge.dns.resolve.DnsReplyChannel.Client;
 import io.selvedge.dns.resolve.DnsResponder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -109,7 +109,7 @@ final class DnsClientAccessControl {
   }
 
   /** Answers the query in the next {@code size} bytes of the buffer. */
-  void answer(ByteBuf bytes, int size, DnsQueryOrigin requester) {
+  void answer(ByteBuf bytes, int size, DnsReplyChannel requester) {
     int read = Math.min(size, DnsQuery.SIZE_MAX);
     bytes.getBytes(bytes.readerIndex(), query.bytes(), 0, read);
     answer(read, requester);
@@ -121,7 +121,7 @@ final class DnsClientAccessControl {
   }
 
   /** Answers the query in the first {@code size} bytes of {@link #queryBuffer}. */
-  void answer(int size, DnsQueryOrigin requester) {
+  void answer(int size, DnsReplyChannel requester) {
     responder.respond(query, size, requester);
   }
 }

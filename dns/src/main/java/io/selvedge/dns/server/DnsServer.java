@@ -6,8 +6,8 @@ import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.DnsCounters;
 import io.selvedge.dns.resolve.DnsLookupResult;
+import io.selvedge.dns.resolve.DnsQueryLog;
 import io.selvedge.dns.resolve.DnsResponder;
-import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.failure.FailureReporter;
@@ -95,7 +95,7 @@ public final class DnsServer implements AutoCloseable {
     this.watcher = watcher;
     this.sockets = new DnsSockets(settings.batching());
     this.responder =
-        new DnsResponder(settings.resolve(), facts, new SocketResolverIo(sockets), counts);
+        new DnsResponder(settings.resolve(), facts, new SocketDnsResolverIo(sockets), counts);
     this.admission = new DnsClientAccessControl(responder, counts);
     long interval = settings.resync().toMillis();
     var _ =
@@ -169,8 +169,8 @@ public final class DnsServer implements AutoCloseable {
         .thenCompose(_ -> result);
   }
 
-  /** Runs {@link QueryLog#from} on the server's thread. */
-  public CompletableFuture<List<QueryLog.Entry>> log(long from) {
+  /** Runs {@link DnsQueryLog#from} on the server's thread. */
+  public CompletableFuture<List<DnsQueryLog.Entry>> log(long from) {
     return CompletableFuture.supplyAsync(() -> responder.log().from(from), sockets.loop());
   }
 

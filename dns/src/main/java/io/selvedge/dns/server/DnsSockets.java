@@ -89,7 +89,7 @@ final class DnsSockets implements AutoCloseable {
     // the privileged port 53, because any user could take over a shared unprivileged port.
     boolean shared = at.getPort() == ResolvConfReader.PORT;
     if (epoll) {
-      return BatchUdpHandler.bind(endpoint, shared, admission, loop);
+      return DnsUdpBatchHandler.bind(endpoint, shared, admission, loop);
     }
     var channel = udpChannel(at, DnsQuery.SIZE_MAX);
     channel.config().setOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER);

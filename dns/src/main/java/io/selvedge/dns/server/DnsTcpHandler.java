@@ -12,7 +12,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.ScheduledFuture;
-import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.dns.resolve.DnsReplyChannel;
 import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are
  * sent as they become ready. Reading pauses while the client does not read its responses.
  */
-final class DnsTcpHandler extends ByteToMessageDecoder implements DnsQueryOrigin {
+final class DnsTcpHandler extends ByteToMessageDecoder implements DnsReplyChannel {
   private static final int QUERY_MAX = 4_096;
 
   private final DnsClientAccessControl admission;

@@ -5,7 +5,7 @@ package io.selvedge.dns.server;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.DatagramPacket;
-import io.selvedge.dns.resolve.DnsQueryOrigin;
+import io.selvedge.dns.resolve.DnsReplyChannel;
 import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -54,8 +54,8 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
   }
 
   private record QueryOrigin(
-      ChannelHandlerContext context, InetSocketAddress address, DnsQueryOrigin.Client client)
-      implements DnsQueryOrigin {
+      ChannelHandlerContext context, InetSocketAddress address, DnsReplyChannel.Client client)
+      implements DnsReplyChannel {
     @Override
     public boolean isTcp() {
       return false;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.server;
 
-import io.selvedge.model.FabricDns;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.model.FabricDnsSettings;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  * addresses. The file is never modified.
  */
 public final class ResolvConfReader {
-  public static final int PORT = FabricDns.PORT;
+  public static final int PORT = FabricDnsSettings.PORT;
 
   /** The address of the stub resolver of systemd-resolved. */
   static final InetSocketAddress STUB =
-      new InetSocketAddress(PodDnsAddresses.STUB_RESOLVER.toInetAddress(), PORT);
+      new InetSocketAddress(NodeDnsServerAddresses.STUB_RESOLVER.toInetAddress(), PORT);
 
   /** The file in which systemd-resolved lists its own upstream servers. */
   static final Path STUB_UPSTREAMS = Path.of("/run/systemd/resolve/resolv.conf");
@@ -100,7 +100,7 @@ public final class ResolvConfReader {
    * @throws IllegalArgumentException if the text is not a valid address
    */
   public static InetSocketAddress parse(String text) {
-    var server = FabricDns.parseServer(text);
+    var server = FabricDnsSettings.parseServer(text);
     return new InetSocketAddress(server.address().toInetAddress(), server.port());
   }
 

@@ -11,7 +11,7 @@ import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec.Port;
 import io.selvedge.plan.service.DnsRankedEndpoint;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Answers DNS queries for the cluster domain according to the Kubernetes DNS-Based Service
  * Discovery specification, schema version 1.1.0.
  */
-record ClusterDomainDnsZone(ZoneSettings settings, DnsServiceLookup directory) {
+record ClusterDomainDnsZone(DnsZoneSettings settings, DnsServiceLookup directory) {
   private static final String SVC = "svc";
   private static final String POD = "pod";
   private static final String NO_SUCH_NAME =
@@ -72,14 +72,15 @@ record ClusterDomainDnsZone(ZoneSettings settings, DnsServiceLookup directory) {
   private DnsZoneAnswer services(ZoneAnswerBuilder query, List<String> path) {
     if (path.size() < 2) {
       return path.isEmpty()
-              || path.getFirst().equals(PodDnsAddresses.KUBE_SYSTEM)
+              || path.getFirst().equals(NodeDnsServerAddresses.KUBE_SYSTEM)
               || directory.hasNamespace(path.getFirst())
           ? query.noData("this name is only a parent of Service names")
           : query.nxDomain("there is no Service in this namespace");
     }
     var service = directory.find(path.get(0), path.get(1));
     if (service == null
-        && path.equals(List.of(PodDnsAddresses.KUBE_SYSTEM, PodDnsAddresses.KUBE_DNS))) {
+        && path.equals(
+            List.of(NodeDnsServerAddresses.KUBE_SYSTEM, NodeDnsServerAddresses.KUBE_DNS))) {
       return query.addresses(
           "there is no kube-dns Service, so the name refers to this DNS server",
           settings.addresses());

@@ -32,7 +32,7 @@ record ClusterSetDnsZone(DnsServiceLookup directory) {
   DnsZoneAnswer answer(ZoneAnswerBuilder stable) {
     var query = stable.withMaxTtl(GlobalDnsZone.SHORT_TTL);
     var name = query.question().name();
-    var path = name.relativeTo(ZoneSettings.CLUSTER_SET).reversed();
+    var path = name.relativeTo(DnsZoneSettings.CLUSTER_SET).reversed();
     if (path.isEmpty()) {
       return stable.apex();
     }
@@ -184,6 +184,6 @@ record ClusterSetDnsZone(DnsServiceLookup directory) {
   private static @Nullable DomainName name(ClusterSetService service, List<String> prefix) {
     var labels = new ArrayList<>(prefix);
     labels.addAll(List.of(service.name(), service.namespace(), SVC));
-    return ZoneSettings.CLUSTER_SET.prepend(labels);
+    return DnsZoneSettings.CLUSTER_SET.prepend(labels);
   }
 }

@@ -168,7 +168,7 @@ final class DnsServiceLookup {
    * set, it answers only for its own exports, because another implementation may serve the zone.
    */
   boolean servesClusterSetName(DomainName name) {
-    var path = name.relativeTo(ZoneSettings.CLUSTER_SET).reversed();
+    var path = name.relativeTo(DnsZoneSettings.CLUSTER_SET).reversed();
     return isInClusterSet()
         || (path.size() >= 3 && findInClusterSet(path.get(1), path.get(2)) != null);
   }

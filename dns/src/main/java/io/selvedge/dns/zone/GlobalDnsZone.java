@@ -32,7 +32,7 @@ record GlobalDnsZone(DnsServiceLookup directory) {
    * belongs to the cluster only if it refers to a global Service.
    */
   boolean contains(DomainName name) {
-    var path = name.relativeTo(ZoneSettings.GLOBAL).reversed();
+    var path = name.relativeTo(DnsZoneSettings.GLOBAL).reversed();
     if (path.size() >= 2 && path.getFirst().equals("svc")) {
       return path.size() > 2 || directory.hasGlobalNamespace(path.get(1));
     }
@@ -51,7 +51,7 @@ record GlobalDnsZone(DnsServiceLookup directory) {
 
   DnsZoneAnswer answer(ZoneAnswerBuilder stable) {
     var query = directory.isInClusterSet() ? stable.withMaxTtl(SHORT_TTL) : stable;
-    var path = query.question().name().relativeTo(ZoneSettings.GLOBAL).reversed();
+    var path = query.question().name().relativeTo(DnsZoneSettings.GLOBAL).reversed();
     if (path.isEmpty()) {
       return stable.apex();
     }

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 public final class LocalDnsZones {
   private static final int ALIASES_MAX = 8;
 
-  private final ZoneSettings settings;
+  private final DnsZoneSettings settings;
   private final ClusterDomainDnsZone cluster;
   private final GlobalDnsZone global;
   private final DnsServiceLookup directory;
 
-  public LocalDnsZones(ZoneSettings settings, ServiceDnsSnapshot facts) {
+  public LocalDnsZones(DnsZoneSettings settings, ServiceDnsSnapshot facts) {
     this.directory = new DnsServiceLookup(facts);
     this.settings = settings;
     this.cluster = new ClusterDomainDnsZone(settings, directory);
@@ -71,10 +71,11 @@ public final class LocalDnsZones {
    * upstream servers are unreachable, and some resolvers then never try the real name.
    */
   public @Nullable DnsZoneAnswer answerSearchPathName(DomainName name) {
-    if (name.isIn(ZoneSettings.CLUSTER_SET)) {
+    if (name.isIn(DnsZoneSettings.CLUSTER_SET)) {
       return null;
     }
-    for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL, ZoneSettings.CLUSTER_SET)) {
+    for (var zone :
+        List.of(settings.domain(), DnsZoneSettings.GLOBAL, DnsZoneSettings.CLUSTER_SET)) {
       for (var kind : List.of("svc", "pod")) {
         if (Collections.indexOfSubList(
                 name.labels(), Objects.requireNonNull(zone.prepend(List.of(kind))).labels())
@@ -92,30 +93,30 @@ public final class LocalDnsZones {
   }
 
   /**
-   * Answers a question for any name that {@link ZoneSettings#spansClusters} as if no other server
-   * had such names, for clients whose queries are never forwarded.
+   * Answers a question for any name that {@link DnsZoneSettings#spansClusters} as if no other
+   * server had such names, for clients whose queries are never forwarded.
    */
   public DnsZoneAnswer answerGlobal(DnsQuestion question) {
     return answerIn(
-        question.name().isIn(ZoneSettings.CLUSTER_SET)
-            ? ZoneSettings.CLUSTER_SET
-            : ZoneSettings.GLOBAL,
+        question.name().isIn(DnsZoneSettings.CLUSTER_SET)
+            ? DnsZoneSettings.CLUSTER_SET
+            : DnsZoneSettings.GLOBAL,
         question);
   }
 
   private @Nullable DnsZoneAnswer answerOnce(DnsQuestion question) {
     var name = question.name();
-    if (name.isIn(ZoneSettings.CLUSTER_SET)) {
+    if (name.isIn(DnsZoneSettings.CLUSTER_SET)) {
       return directory.servesClusterSetName(name)
-          ? answerIn(ZoneSettings.CLUSTER_SET, question)
+          ? answerIn(DnsZoneSettings.CLUSTER_SET, question)
           : null;
     }
-    var zone = name.isIn(settings.domain()) ? settings.domain() : ZoneSettings.GLOBAL;
+    var zone = name.isIn(settings.domain()) ? settings.domain() : DnsZoneSettings.GLOBAL;
     if (!name.isIn(zone)) {
       var address = name.toAddress();
       return address == null ? null : cluster.reverse(question, address);
     }
-    return zone.equals(ZoneSettings.GLOBAL) && !global.contains(name)
+    return zone.equals(DnsZoneSettings.GLOBAL) && !global.contains(name)
         ? null
         : answerIn(zone, question);
   }
@@ -129,9 +130,9 @@ public final class LocalDnsZones {
     if (labels.equals(List.of(ZoneAnswerBuilder.SERVER.getLast()))) {
       return query.noData("this name is only a parent of the DNS server's name");
     }
-    if (zone.equals(ZoneSettings.CLUSTER_SET)) {
+    if (zone.equals(DnsZoneSettings.CLUSTER_SET)) {
       return new ClusterSetDnsZone(directory).answer(query);
     }
-    return zone.equals(ZoneSettings.GLOBAL) ? global.answer(query) : cluster.answer(query);
+    return zone.equals(DnsZoneSettings.GLOBAL) ? global.answer(query) : cluster.answer(query);
   }
 }

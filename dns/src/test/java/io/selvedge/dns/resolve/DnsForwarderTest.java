@@ -262,7 +262,7 @@ class DnsForwarderTest {
     assertThat(io.pending).hasSize(FloodLimits.MAX_DNS_CLIENT_PENDING);
     var other =
         io.ask(
-            new DnsQueryOrigin.Client(IpAddress.parse("10.244.1.8"), true),
+            new DnsReplyChannel.Client(IpAddress.parse("10.244.1.8"), true),
             false,
             DnsJava.query(WWW, DnsType.A).toWire());
     io.pending.getLast().answer(0, OLD);

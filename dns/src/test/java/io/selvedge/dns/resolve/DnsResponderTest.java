@@ -10,7 +10,7 @@ import io.selvedge.dns.zone.DnsFixtures;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ClusterSetFixture;
-import io.selvedge.plan.service.DampedPeerState;
+import io.selvedge.plan.service.FlapDampedLinkState;
 import io.selvedge.testkit.TestRunSettings;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -117,7 +117,7 @@ class DnsResponderTest {
 
   @Test
   void rotatesBestEndpointsAndListsUnreachableLast() {
-    io.plant.link(2, DampedPeerState.State.DOWN, 0);
+    io.plant.link(2, FlapDampedLinkState.State.DOWN, 0);
     io.addService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(16)));
 
     assertThat(Stream.generate(() -> io.ask(TILL).summary()).limit(50).distinct())
@@ -187,7 +187,7 @@ class DnsResponderTest {
     }
     assertThat(
             io.ask(
-                    new DnsQueryOrigin.Client(IpAddress.parse("192.0.2.8"), false),
+                    new DnsReplyChannel.Client(IpAddress.parse("192.0.2.8"), false),
                     false,
                     withServerCookie)
                 .summary())
@@ -231,8 +231,8 @@ class DnsResponderTest {
   @Test
   void rateLimitsExternalClientsPerSubnet() {
     var query = DnsJava.query(GLOBAL, DnsType.A).toWire();
-    IntFunction<DnsQueryOrigin.Client> neighbour =
-        i -> new DnsQueryOrigin.Client(IpAddress.parse("192.0.2." + i), false);
+    IntFunction<DnsReplyChannel.Client> neighbour =
+        i -> new DnsReplyChannel.Client(IpAddress.parse("192.0.2." + i), false);
 
     assertThat(
             IntStream.range(0, 110)
@@ -241,7 +241,7 @@ class DnsResponderTest {
         .isEqualTo(10 + 50);
     assertThat(io.counts.of(DnsCounters.DropReason.RATE)).isEqualTo(100);
     assertThat(
-            io.ask(new DnsQueryOrigin.Client(IpAddress.parse("192.0.3.1"), false), false, query)
+            io.ask(new DnsReplyChannel.Client(IpAddress.parse("192.0.3.1"), false), false, query)
                 .summary())
         .isEqualTo("NXDOMAIN");
     io.advanceMillis(1_000);
@@ -258,7 +258,7 @@ class DnsResponderTest {
     assertThat(
             limited
                 .ask(
-                    new DnsQueryOrigin.Client(IpAddress.parse("10.244.1.8"), true),
+                    new DnsReplyChannel.Client(IpAddress.parse("10.244.1.8"), true),
                     false,
                     DnsJava.query(TILL, DnsType.A).toWire())
                 .summary())

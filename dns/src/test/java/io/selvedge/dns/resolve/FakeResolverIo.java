@@ -24,11 +24,11 @@ import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
 
 /** Runs a DNS responder with a fake clock and fake upstream servers that the test controls. */
-final class FakeResolverIo implements ResolverIo {
-  static final DnsQueryOrigin.Client POD =
-      new DnsQueryOrigin.Client(IpAddress.parse("10.244.1.7"), true);
-  static final DnsQueryOrigin.Client EXTERNAL_CLIENT =
-      new DnsQueryOrigin.Client(IpAddress.parse("192.0.2.7"), false);
+final class FakeResolverIo implements DnsResolverIo {
+  static final DnsReplyChannel.Client POD =
+      new DnsReplyChannel.Client(IpAddress.parse("10.244.1.7"), true);
+  static final DnsReplyChannel.Client EXTERNAL_CLIENT =
+      new DnsReplyChannel.Client(IpAddress.parse("192.0.2.7"), false);
   static final InetSocketAddress FIRST_UPSTREAM = new InetSocketAddress("192.0.2.1", 53);
   static final InetSocketAddress SECOND_UPSTREAM = new InetSocketAddress("192.0.2.2", 53);
   static final InetSocketAddress CORP_UPSTREAM = new InetSocketAddress("192.0.2.3", 53);
@@ -57,8 +57,8 @@ final class FakeResolverIo implements ResolverIo {
   }
 
   /** A DNS client that records the responses to one query. */
-  record RecordingClient(DnsQueryOrigin.Client client, boolean isTcp, List<byte[]> responses)
-      implements DnsQueryOrigin {
+  record RecordingClient(DnsReplyChannel.Client client, boolean isTcp, List<byte[]> responses)
+      implements DnsReplyChannel {
     @Override
     public void send(byte[] response, int size) {
       responses.add(Arrays.copyOf(response, size));
@@ -108,7 +108,7 @@ final class FakeResolverIo implements ResolverIo {
     return ask(POD, false, message.toWire());
   }
 
-  RecordingClient ask(DnsQueryOrigin.Client client, boolean tcp, byte[] bytes) {
+  RecordingClient ask(DnsReplyChannel.Client client, boolean tcp, byte[] bytes) {
     var receiver = new RecordingClient(client, tcp, new ArrayList<>());
     System.arraycopy(bytes, 0, query.bytes(), 0, bytes.length);
     responder.respond(query, bytes.length, receiver);

@@ -11,7 +11,7 @@ import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.FakeResolverIo.RecordingClient;
 import io.selvedge.dns.zone.DnsFixtures;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Arrays;
@@ -207,7 +207,7 @@ class UpstreamCompatibilityTest {
     io.pending.getLast().answer(0, "a.lab.example. 100 IN A 192.0.2.80");
     var servers = List.of("10.0.0.53:5353");
     io.plant.dns(
-        new FabricDns(
+        new FabricDnsSettings(
             new TreeMap<>(Map.of("lab.example", servers, "corp.example", servers)), false));
     io.responder.update(io.plant.facts());
 

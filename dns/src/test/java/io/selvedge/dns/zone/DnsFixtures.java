@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 
 /** Creates services for DNS tests, all in the namespace {@code shop}. */
 public final class DnsFixtures {
-  public static final ZoneSettings ZONES =
-      new ZoneSettings(
+  public static final DnsZoneSettings ZONES =
+      new DnsZoneSettings(
           DomainName.parse("cluster.local"), 30, List.of(IpAddress.parse("127.0.0.1")));
 
   private DnsFixtures() {}

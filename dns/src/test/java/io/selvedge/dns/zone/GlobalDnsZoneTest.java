@@ -23,10 +23,10 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -98,7 +98,7 @@ class GlobalDnsZoneTest {
     assertThat(records("beijing." + NAME)).containsExactly("1 10.96.0.5");
     assertThat(ask("till-1.suzhou." + NAME, DnsType.A).rcode()).isEqualTo(Rcode.NXDOMAIN);
 
-    set.exports = TrustedExports.NONE;
+    set.exports = TrustedServiceExports.NONE;
     assertThat(records(NAME)).containsExactly("1 10.96.0.5");
   }
 
@@ -117,7 +117,7 @@ class GlobalDnsZoneTest {
     set.export(SUZHOU, headless(pod(SUZHOU, EDGE)));
     var plan = set.snapshot(CONNECTOR).plan();
     var withoutCni =
-        new Plan(
+        new NodeNetworkPlan(
             plan.self(),
             plan.ownAddress(),
             plan.ip(),

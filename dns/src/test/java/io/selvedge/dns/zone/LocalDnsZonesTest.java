@@ -13,7 +13,7 @@ import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.DampedPeerState;
+import io.selvedge.plan.service.FlapDampedLinkState;
 import io.selvedge.plan.service.ServiceFixture;
 import java.util.Collections;
 import java.util.List;
@@ -41,8 +41,8 @@ class LocalDnsZonesTest {
         DnsFixtures.service("till", List.of(), pod(18), pod(17), pod(16), pod(3), pod(2), pod(1)));
     assertThat(nodes(GLOBAL)).containsExactly(1, 2, 16, 17, 18, 3);
 
-    plant.link(2, DampedPeerState.State.DOWN, 0);
-    plant.link(16, DampedPeerState.State.FLAPPING, 0);
+    plant.link(2, FlapDampedLinkState.State.DOWN, 0);
+    plant.link(16, FlapDampedLinkState.State.FLAPPING, 0);
     assertThat(nodes(GLOBAL)).containsExactly(1, 17, 18, 16, 2, 3);
     assertThat(nodes("beijing." + GLOBAL))
         .isEqualTo(nodes("till.shop.beijing.global"))
@@ -53,7 +53,7 @@ class LocalDnsZonesTest {
   @Test
   void ranksHealthyEndpointsEquallyInClusterDomain() {
     plant.putService(DnsFixtures.service("till", List.of(), pod(1), pod(2), pod(18)));
-    plant.link(2, DampedPeerState.State.DOWN, 0);
+    plant.link(2, FlapDampedLinkState.State.DOWN, 0);
 
     assertThat(nodes(TILL)).containsExactly(1, 18, 2);
     assertThat(ask(TILL, DnsType.A).rotatable()).isEqualTo(2);

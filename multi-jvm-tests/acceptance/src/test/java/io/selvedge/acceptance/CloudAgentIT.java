@@ -11,7 +11,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,7 +227,8 @@ table ip proxy {
             directory.resolve("nodes.yaml"),
             Files.readString(nodes)
                 .replace(
-                    "edge: \"\"", "edge: '', %s: 'false'".formatted(CloudToEdgeAccess.LABEL))));
+                    "edge: \"\"",
+                    "edge: '', %s: 'false'".formatted(CloudToEdgeAccessSettings.LABEL))));
     awaitRoute("unreachable");
     LabUnderTest.awaitUnanswered(pings, TIMEOUT);
     assertThat(lab.awaitHealthy(TIMEOUT)).as("%s", lab.unhealthyNodes()).isTrue();

@@ -8,7 +8,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.GlobalServiceClient;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
@@ -54,7 +54,7 @@ class ClusterPathsIT {
   private static final String WEB = "west-web";
   private static final List<String> WEST_CLOUD = List.of("west-cloud1", "west-cloud2", AGENT);
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-  private static final LabSession SESSION = LabSession.of("cpaths", PROGRESS);
+  private static final LabLifecycleManager SESSION = LabLifecycleManager.of("cpaths", PROGRESS);
 
   private static MultiClusterLab lab;
 

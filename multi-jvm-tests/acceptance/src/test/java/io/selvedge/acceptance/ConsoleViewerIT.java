@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
@@ -33,7 +33,8 @@ class ConsoleViewerIT {
       echo "$nodes"
       """;
 
-  private final LabSession session = LabSession.of("viewer", new ProgressPrinter(System.out));
+  private final LabLifecycleManager session =
+      LabLifecycleManager.of("viewer", new ProgressPrinter(System.out));
 
   @AfterEach
   void down() {

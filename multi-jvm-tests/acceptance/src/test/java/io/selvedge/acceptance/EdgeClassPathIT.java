@@ -67,7 +67,7 @@ class EdgeClassPathIT {
   void edgeJarExcludesAuthorityAndLabClasses() throws IOException {
     var classes = classes(DIST.resolve("edge.jar"));
     assertThat(classes)
-        .contains("io/selvedge/node/Node.class", "akka/cluster/Cluster.class")
+        .contains("io/selvedge/node/NodeAgent.class", "akka/cluster/Cluster.class")
         .contains("io/selvedge/driver/CommandRunner.class")
         .noneMatch(name -> name.matches("io/selvedge/cli/[^/]+"))
         .noneMatch(name -> EXCLUDED_FROM_EDGE.stream().anyMatch(name::startsWith));
@@ -76,7 +76,7 @@ class EdgeClassPathIT {
   @Test
   void cloudJarIncludesAuthorityButNotLab() throws IOException {
     assertThat(classes(DIST.resolve("cloud.jar")))
-        .contains("io/selvedge/node/Node.class", "io/selvedge/authority/CloudAuthority.class")
+        .contains("io/selvedge/node/NodeAgent.class", "io/selvedge/authority/CloudAuthority.class")
         .noneMatch(name -> name.startsWith("io/selvedge/lab/"))
         .noneMatch(name -> name.startsWith("io/selvedge/sim/"));
   }

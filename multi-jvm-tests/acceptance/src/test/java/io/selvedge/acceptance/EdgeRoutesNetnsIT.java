@@ -4,18 +4,18 @@ package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.ip.IpDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -37,8 +37,8 @@ class EdgeRoutesNetnsIT {
   private final NetworkNamespace node = NetworkNamespace.create("edge-routes");
   private final IncrementalPlanner planner =
       new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS);
-  private final IpDriver driver =
-      new IpDriver(
+  private final IpCommandDriver driver =
+      new IpCommandDriver(
           node.commands(),
           HostNetworkSettings.sysctls(),
           FlannelFabric.DEFAULTS.forwardingDevices(),
@@ -56,7 +56,7 @@ class EdgeRoutesNetnsIT {
     reconcile("10,000 prefixes", view, Set.of());
     assertThat(countRoutes()).isEqualTo(EDGES);
 
-    var changes = new HashMap<Scope, List<DecodedRecord>>();
+    var changes = new HashMap<ReplicationScope, List<DecodedRecord>>();
     IntStream.range(2, 1_002)
         .forEach(edge ->
             changes.putAll(
@@ -73,7 +73,7 @@ class EdgeRoutesNetnsIT {
   @Test
   void leavesPreviouslyManagedBridgeToOtherCni() throws IOException {
     node.exec("ip link add cni0 up type bridge");
-    node.exec("ip link set cni0 alias " + IpDriver.PODS_ALIAS);
+    node.exec("ip link set cni0 alias " + IpCommandDriver.PODS_ALIAS);
     node.exec("ip address add 10.0.1.1/24 dev cni0");
     var plan = planner.next(FlannelFabric.view(1));
     driver.apply(HostResourceDiff.between(driver.observe(), plan.ip()));
@@ -89,7 +89,8 @@ class EdgeRoutesNetnsIT {
         .count();
   }
 
-  private int reconcile(String label, View view, Set<IpAddress> unresponsive) throws IOException {
+  private int reconcile(String label, TrustedFabricView view, Set<IpAddress> unresponsive)
+      throws IOException {
     long start = System.nanoTime();
     var diff =
         HostResourceDiff.between(

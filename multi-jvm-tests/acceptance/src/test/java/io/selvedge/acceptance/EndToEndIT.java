@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.lab.RelayCapture;
+import io.selvedge.lab.RelayPacketCapture;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.ServerSocket;
@@ -138,7 +138,7 @@ class EndToEndIT {
         .nft(
             "table inet strict { chain in { type filter hook input priority 0; udp dport 4520 drop;"
                 + " }; }");
-    try (var capture = new RelayCapture(lab, CONNECTORS)) {
+    try (var capture = new RelayPacketCapture(lab, CONNECTORS)) {
       fabric.daemon("edge1", "e2e").destroyForcibly();
       until(
           "edge1 names the port",
@@ -260,7 +260,7 @@ class EndToEndIT {
     for (var address : lab.podAddresses("edge2-a")) {
       until("the pods are connected", () -> from.run("ping", "-c1", "-W1", address).code() == 0);
     }
-    try (var capture = new RelayCapture(lab, CONNECTORS)) {
+    try (var capture = new RelayPacketCapture(lab, CONNECTORS)) {
       assertThat(
               capture.sees(
                   "between-nodes",

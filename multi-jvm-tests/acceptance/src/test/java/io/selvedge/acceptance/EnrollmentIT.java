@@ -9,7 +9,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.join.Invitation;
 import io.selvedge.replication.record.Sha256;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -338,7 +338,7 @@ class EnrollmentIT {
 
   private String status(String node) throws IOException {
     var socket = directory.resolve(node).resolve("node.sock");
-    var answer = new LineClient(socket, Duration.ofSeconds(3)).request("status");
+    var answer = new LineProtocolClient(socket, Duration.ofSeconds(3)).request("status");
     return new String(answer, StandardCharsets.UTF_8);
   }
 

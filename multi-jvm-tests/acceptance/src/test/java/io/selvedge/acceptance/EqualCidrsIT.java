@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.GlobalServiceClient;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.NetworkPartition;
@@ -58,7 +58,7 @@ class EqualCidrsIT {
   private static final String SOUTH = "south";
   private static final List<String> CLUSTERS = List.of(HQ, NORTH, SOUTH);
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-  private static final LabSession SESSION = LabSession.of("equal", PROGRESS);
+  private static final LabLifecycleManager SESSION = LabLifecycleManager.of("equal", PROGRESS);
 
   private static MultiClusterLab lab;
 

@@ -3,7 +3,7 @@
 package io.selvedge.acceptance;
 
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.MultiClusterLab;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
@@ -26,7 +26,7 @@ final class ExampleClusters implements AutoCloseable {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(150);
   private static final Duration JOIN_TIMEOUT = Duration.ofSeconds(60);
   private static final List<String> WITH_EDGE = List.of("beijing", "shanghai");
-  private static final LabSession SESSION = LabSession.of("mc", PROGRESS);
+  private static final LabLifecycleManager SESSION = LabLifecycleManager.of("mc", PROGRESS);
 
   private final MultiClusterLab lab;
   private boolean joined;

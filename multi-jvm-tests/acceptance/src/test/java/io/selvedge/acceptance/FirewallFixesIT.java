@@ -5,7 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.testkit.FirewallHost;
+import io.selvedge.testkit.FirewallTestHost;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -53,7 +53,7 @@ edge4  | nftables table inet fw | for h in input forward output; do nft "add tab
     var gateway = fabric.lab().podAddress(node + "-a").replaceFirst("\\d+$", "1");
     assertThat(reaches("edge3", address)).isTrue();
     assertThat(reaches(node + "-a", gateway)).isTrue();
-    try (var host = new FirewallHost(Path.of("/run/netns", fabric.lab().netns(node).name()))) {
+    try (var host = new FirewallTestHost(Path.of("/run/netns", fabric.lab().netns(node).name()))) {
       host.run(enable);
       fabric.run(node, "conntrack", "--flush"); // As after a reboot.
       await()

@@ -10,7 +10,7 @@ import io.selvedge.cli.Selvedge;
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.JvmCommand;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
@@ -97,11 +97,11 @@ class GettingStartedIT {
     Files.createSymbolicLink(
         directory.resolve("examples"), LabUnderTest.checkout().resolve("examples"));
     writeLauncher();
-    var session = LabSession.of(LAB, new ProgressPrinter(System.out));
+    var session = LabLifecycleManager.of(LAB, new ProgressPrinter(System.out));
     session.down();
     try {
       steps.forEach(this::runAndCheck);
-      assertThat(LabSession.isUp(LAB)).as("the lab is still running at the end").isFalse();
+      assertThat(LabLifecycleManager.isUp(LAB)).as("the lab is still running at the end").isFalse();
     } finally {
       session.down();
     }

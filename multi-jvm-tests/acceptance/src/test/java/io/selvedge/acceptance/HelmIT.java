@@ -11,14 +11,14 @@ import io.selvedge.lab.DigResult;
 import io.selvedge.lab.HelmInstaller;
 import io.selvedge.lab.KubeletFaults;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ class HelmIT {
   private static final String CAPABILITIES = "0000000000283400";
 
   private final ProgressPrinter progress = new ProgressPrinter(System.out);
-  private final LabSession session = LabSession.of("helm", progress);
+  private final LabLifecycleManager session = LabLifecycleManager.of("helm", progress);
   private final Map<String, List<String>> before = new HashMap<>();
   private final CompletableFuture<Instant> firstEdge = new CompletableFuture<>();
 
@@ -409,7 +409,8 @@ class HelmIT {
                 .endsWith("10.96.0.77");
             assertThat(
                     new String(
-                        new LineClient(lab().files().resolve("nodes/edge1/data/node.sock"), TIMEOUT)
+                        new LineProtocolClient(
+                                lab().files().resolve("nodes/edge1/data/node.sock"), TIMEOUT)
                             .request("GET /v1/service?name=lab&from=edge1"),
                         StandardCharsets.UTF_8))
                 .contains('"' + lab().podAddress("edge1-a") + ":8080")

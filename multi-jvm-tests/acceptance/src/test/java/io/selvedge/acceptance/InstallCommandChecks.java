@@ -4,7 +4,7 @@ package io.selvedge.acceptance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import java.util.List;
  *
  * @param home an empty directory that becomes the user's home directory
  */
-record InstallCommandChecks(LabSession session, ProgressPrinter progress, Path home) {
+record InstallCommandChecks(LabLifecycleManager session, ProgressPrinter progress, Path home) {
   /** The lab's control plane does not run in pods, so some values cannot be detected. */
   private static final String INSTALL =
       "install --registry localhost --cni none --values values.yaml";

@@ -5,13 +5,13 @@ package io.selvedge.acceptance;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -43,13 +43,13 @@ final class LabUnderTest implements AutoCloseable {
           List.of("edge2", "edge4"), "direct",
           List.of("edge3", "edge4"), "direct");
 
-  private final LabSession session;
+  private final LabLifecycleManager session;
   private Lab lab;
   private final ProgressPrinter progress;
   private final DnsMonitor dnsMonitor;
   private long excusedClearTextPackets;
 
-  private LabUnderTest(LabSession session, Lab lab, ProgressPrinter progress) {
+  private LabUnderTest(LabLifecycleManager session, Lab lab, ProgressPrinter progress) {
     this.session = session;
     this.lab = lab;
     this.progress = progress;
@@ -66,7 +66,7 @@ final class LabUnderTest implements AutoCloseable {
 
   static LabUnderTest up(String name, Path manifests, Consumer<Lab> beforeInstall) {
     var progress = new ProgressPrinter(System.out);
-    var session = LabSession.of(name, progress).withBeforeInstall(beforeInstall);
+    var session = LabLifecycleManager.of(name, progress).withBeforeInstall(beforeInstall);
     session.down();
     return new LabUnderTest(session, session.up(manifests, (_, _) -> List.of(), TIMEOUT), progress);
   }
@@ -349,7 +349,7 @@ final class LabUnderTest implements AutoCloseable {
 
   /** Sends a request line to the node's Unix socket and returns the response. */
   String query(String node, String line) throws IOException {
-    var client = new LineClient(data(node).resolve("node.sock"), TIMEOUT);
+    var client = new LineProtocolClient(data(node).resolve("node.sock"), TIMEOUT);
     return new String(client.request(line), StandardCharsets.UTF_8);
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.LabTopology;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
@@ -135,7 +135,7 @@ class LanIT extends SharedDemoLab {
   void renewsCertificatesAndCaWithoutPacketLoss() throws IOException, InterruptedException {
     var lab = fabric.lab();
     Files.writeString(
-        LabSession.authorityConfig(lab.name()),
+        LabLifecycleManager.authorityConfig(lab.name()),
         "selvedge.node.authority.certificate-lifetime = 20s\n",
         StandardOpenOption.APPEND);
     lab.process("cloud1").kill();

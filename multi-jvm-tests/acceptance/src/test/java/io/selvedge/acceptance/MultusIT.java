@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.acceptance.PodConnection.Outcome;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Files;
@@ -32,7 +32,8 @@ class MultusIT {
   private static final String CONFLIST = "/etc/cni/net.d/10-selvedge.conflist";
   private static final String LEASES = "/var/lib/cni/networks/selvedge/";
 
-  private final LabSession session = LabSession.of("multus", new ProgressPrinter(System.out));
+  private final LabLifecycleManager session =
+      LabLifecycleManager.of("multus", new ProgressPrinter(System.out));
 
   @AfterEach
   void down() {

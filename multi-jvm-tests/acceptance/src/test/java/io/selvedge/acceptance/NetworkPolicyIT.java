@@ -13,7 +13,7 @@ import io.selvedge.lab.LabTopology;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ServiceManifest;
-import io.selvedge.lab.UdpStreamer;
+import io.selvedge.lab.UdpTrafficGenerator;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -226,8 +226,8 @@ class NetworkPolicyIT {
     apply(WEB_TO_DB);
     expect("web2>db", "job2>db");
     lab().podEditor().label("job2", Map.of("app", "web"));
-    try (var server = new UdpStreamer(lab().netns("db"), PORT);
-        var client = new UdpStreamer(lab().netns("job2"), PORT);
+    try (var server = new UdpTrafficGenerator(lab().netns("db"), PORT);
+        var client = new UdpTrafficGenerator(lab().netns("job2"), PORT);
         var other = ping("web2", "db")) {
       client.send("request", at("db"));
       awaitIncrease(() -> server.received("request"));
@@ -252,9 +252,9 @@ class NetworkPolicyIT {
         .add(new LabTopology.Pod("old", "edge1", "shop", Map.of("app", "web"), List.of()));
     fabric.reload();
     var reused = lab().podAddresses("old");
-    try (var server = new UdpStreamer(lab().netns("db"), PORT);
-        var successor = new UdpStreamer(lab().netns("job1"), PORT)) {
-      try (var client = new UdpStreamer(lab().netns("old"), PORT)) {
+    try (var server = new UdpTrafficGenerator(lab().netns("db"), PORT);
+        var successor = new UdpTrafficGenerator(lab().netns("job1"), PORT)) {
+      try (var client = new UdpTrafficGenerator(lab().netns("old"), PORT)) {
         client.send("allowed", at("db"));
         awaitIncrease(() -> server.received("allowed"));
         server.send("reply", at("old"));
@@ -314,9 +314,9 @@ class NetworkPolicyIT {
             List.of(
                 "address add %s/32 dev eth0".formatted(stolen.getHostString()),
                 "neighbor replace %s lladdr %s dev eth0".formatted(lab().podAddress("db"), mac)));
-    try (var server = new UdpStreamer(lab().netns("db"), PORT);
-        var forger = new UdpStreamer(lab().netns("job1"), stolen);
-        var owner = new UdpStreamer(lab().netns("web1"), PORT)) {
+    try (var server = new UdpTrafficGenerator(lab().netns("db"), PORT);
+        var forger = new UdpTrafficGenerator(lab().netns("job1"), stolen);
+        var owner = new UdpTrafficGenerator(lab().netns("web1"), PORT)) {
       forger.send("forged", at("db"));
       owner.send("genuine", at("db"));
       awaitIncrease(forger::sent);
@@ -334,8 +334,8 @@ class NetworkPolicyIT {
     apply(WEB_TO_DB);
     expect("web1>db web2>db", "job1>db");
     try (var running = ping("web2", "db");
-        var server = new UdpStreamer(lab().netns("db"), PORT);
-        var forbidden = new UdpStreamer(lab().netns("job1"), PORT)) {
+        var server = new UdpTrafficGenerator(lab().netns("db"), PORT);
+        var forbidden = new UdpTrafficGenerator(lab().netns("job1"), PORT)) {
       forbidden.send("forbidden", at("db"));
 
       lab().process("edge1").kill();
@@ -604,8 +604,8 @@ class NetworkPolicyIT {
     expect("web1>db web2>db", "job1>db job2>db");
     lab().cut(NetworkPartition.of("plant-a", null));
     var previous = lab().podAddress("web2");
-    try (var server = new UdpStreamer(lab().netns("db"), PORT);
-        var client = new UdpStreamer(lab().netns("web2"), PORT)) {
+    try (var server = new UdpTrafficGenerator(lab().netns("db"), PORT);
+        var client = new UdpTrafficGenerator(lab().netns("web2"), PORT)) {
       var start = new AtomicLong();
       var target = at("db");
       lab()
@@ -625,12 +625,12 @@ class NetworkPolicyIT {
     assertThat(lab().podAddress("web2")).isNotEqualTo(previous);
 
     var db = at("db");
-    try (var forbidden = new UdpStreamer(lab().netns("job2"), PORT)) {
+    try (var forbidden = new UdpTrafficGenerator(lab().netns("job2"), PORT)) {
       forbidden.send("forbidden", db);
       lab().faultInjector().powerOff("edge1");
       lab().faultInjector().powerOnWithoutNode("edge1", false);
       assertThat(at("db")).isEqualTo(db);
-      try (var server = new UdpStreamer(lab().netns("db"), PORT)) {
+      try (var server = new UdpTrafficGenerator(lab().netns("db"), PORT)) {
         assertThat(PodConnection.parse("job1>db").attempt(lab())).isNotEqualTo(Outcome.ANSWERED);
         lab().process("edge1").start();
         expect("web1>db web2>db web2>db/v6", "job1>db job2>db job2>db/v6");

@@ -20,23 +20,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.acceptance.OverlayNetwork.Node;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.ip.TunnelRouteDriver;
 import io.selvedge.driver.nft.BootPacketFilter;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.NftServiceTable;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.Route;
 import io.selvedge.plan.OverlayCluster;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontend.Kind;
-import io.selvedge.plan.service.ServiceRulesNodeConfig;
+import io.selvedge.plan.service.ServiceProxyNodeConfig;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -154,7 +154,7 @@ class OverlayNetnsIT {
     frontends.add(frontend(Kind.NODE_PORT_FROM_TUNNEL, 30_083, backends, false));
     edge.host.exec("ip address add 192.0.2.9/32 dev lo");
     try (var table = inside(edge.host, () -> new NftServiceTable(edge.host.commands()))) {
-      table.sync(Objects.requireNonNull(ServiceRulesNodeConfig.of(edge.plan)), frontends::forEach);
+      table.sync(Objects.requireNonNull(ServiceProxyNodeConfig.of(edge.plan)), frontends::forEach);
 
       assertThat(reachesHost(hostEdge, edge, false, 81)).as("exported").isTrue();
       assertThat(reachesHost(hostEdge, edge, false, 82)).as("not exported").isFalse();
@@ -400,7 +400,7 @@ class OverlayNetnsIT {
     var commands =
         new CommandRunner(List.of("nsenter", "--net=" + host.path(), "sh", "-c", script, "sh"));
     var driver =
-        new IpDriver(
+        new IpCommandDriver(
             commands, new TreeSet<>(), new TreeSet<>(), new ProbePodNamespace(commands, "none"));
 
     driver.apply(
@@ -410,8 +410,10 @@ class OverlayNetnsIT {
     assertThat(host.exec("ip route")).contains("unreachable 244.0.0.0/6");
 
     var route = Route.overlay(HOST.range(false), sending.control(), hostConnector.control(), null);
-    var planned = new PlannedResource<IpResource>(route, new PlanReason("test", List.of()));
-    var paths = new PathRouteDriver(commands);
+    var planned =
+        new PlannedHostResource<KernelIpResource>(
+            route, new PlanEntryExplanation("test", List.of()));
+    var paths = new TunnelRouteDriver(commands);
     paths.apply(new HostResourceDiff<>(List.of(), List.of(planned)));
     assertThat(paths.observe()).isEmpty();
   }

@@ -9,27 +9,27 @@ import static io.selvedge.plan.OverlayCluster.HOST;
 import static io.selvedge.plan.OverlayCluster.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.Driver;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.HostConfigDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.ip.TunnelRouteDriver;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.OverlayCluster;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -195,12 +195,13 @@ final class OverlayNetwork implements AutoCloseable {
     });
   }
 
-  private static <R extends HostResource> void reconcile(
-      Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
+  private static <R extends HostNetworkResource> void reconcile(
+      HostConfigDriver<R> driver, SortedMap<String, PlannedHostResource<R>> desired)
+      throws IOException {
     driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
     var remaining = HostResourceDiff.between(driver.observe(desired), desired);
     assertThat(remaining.add()).isEmpty();
-    assertThat(remaining.remove()).allMatch(IpResource.Sysctl.class::isInstance);
+    assertThat(remaining.remove()).allMatch(KernelIpResource.Sysctl.class::isInstance);
   }
 
   NetworkNamespace namespace() {
@@ -216,16 +217,16 @@ final class OverlayNetwork implements AutoCloseable {
     final NetworkNamespace pod = namespace();
     final OverlayCluster cluster;
     final int number;
-    final Plan plan;
+    final NodeNetworkPlan plan;
 
-    private final IpDriver ip;
+    private final IpCommandDriver ip;
 
     private Node(OverlayCluster cluster, int number) throws IOException {
       this.cluster = cluster;
       this.number = number;
 
       ip =
-          new IpDriver(
+          new IpCommandDriver(
               host.commands(),
               HostNetworkSettings.sysctls(),
               new TreeSet<>(),
@@ -307,9 +308,9 @@ final class OverlayNetwork implements AutoCloseable {
       host.exec("ip link set %s mtu 1400".formatted(device));
     }
 
-    void apply(Plan desired) throws IOException {
+    void apply(NodeNetworkPlan desired) throws IOException {
       var resources = new TreeMap<>(desired.ip());
-      resources.values().removeIf(each -> each.resource() instanceof IpResource.ProbeNetns);
+      resources.values().removeIf(each -> each.resource() instanceof KernelIpResource.ProbeNetns);
       reconcile(ip, resources);
       reconcile(filter(), desired.filter());
       reconcile(new HostNatRulesDriver(host.commands()), NodeAddressNatRules.of(desired));
@@ -317,7 +318,7 @@ final class OverlayNetwork implements AutoCloseable {
 
     /** Installs the overlay routes, given the next node for each cluster. */
     void route(Map<OverlayCluster, Node> next) throws IOException {
-      var routes = new TreeMap<String, PlannedResource<IpResource>>();
+      var routes = new TreeMap<String, PlannedHostResource<KernelIpResource>>();
       next.forEach((to, node) -> {
         boolean local = node.cluster.equals(cluster);
         for (boolean v6 : List.of(false, true)) {
@@ -327,10 +328,12 @@ final class OverlayNetwork implements AutoCloseable {
                   local ? fabric() : control(),
                   local ? node.fabric() : node.control(),
                   gateway(v6));
-          routes.put(route.key(), new PlannedResource<>(route, new PlanReason("test", List.of())));
+          routes.put(
+              route.key(),
+              new PlannedHostResource<>(route, new PlanEntryExplanation("test", List.of())));
         }
       });
-      reconcile(new PathRouteDriver(host.commands()), routes);
+      reconcile(new TunnelRouteDriver(host.commands()), routes);
     }
 
     long dropped(String counter) throws IOException {

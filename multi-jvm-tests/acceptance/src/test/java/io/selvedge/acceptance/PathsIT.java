@@ -5,13 +5,13 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.HostOutage;
+import io.selvedge.lab.LabHostFailureMode;
+import io.selvedge.lab.LabNodeProcess;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.lab.NodeProcess;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.lab.RelayCapture;
+import io.selvedge.lab.RelayPacketCapture;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -172,19 +172,19 @@ class PathsIT {
   void keepsNatMappingAliveWithoutTrafficOrProbes() {
     awaitDirect(List.of("1-2"));
     var ends = List.of(fabric.lab().process("edge1"), fabric.lab().process("edge2"));
-    ends.forEach(NodeProcess::kill);
+    ends.forEach(LabNodeProcess::kill);
     try {
       Await.sleep(NAT_MAPPING_EXPIRY);
       assertThat(ping("edge1", "edge2")).contains(DIRECT);
     } finally {
-      ends.forEach(NodeProcess::start);
+      ends.forEach(LabNodeProcess::start);
     }
   }
 
   @ParameterizedTest
-  @EnumSource(HostOutage.class)
+  @EnumSource(LabHostFailureMode.class)
   @Order(3)
-  void failsOverToOtherConnectorAndBack(HostOutage outage) {
+  void failsOverToOtherConnectorAndBack(LabHostFailureMode outage) {
     var first = activeConnector("edge1");
     var other = first.equals("cloud1") ? "cloud2" : "cloud1";
     var pingers = List.of(fabric.ping("edge1", "edge3"), fabric.ping("edge1", other));
@@ -488,7 +488,7 @@ class PathsIT {
 
   private void assertUnreadable(String... relays) {
     var lab = fabric.lab();
-    try (var capture = new RelayCapture(lab, List.of(relays))) {
+    try (var capture = new RelayPacketCapture(lab, List.of(relays))) {
       assertThat(
               capture.sees(
                   "between-nodes",
@@ -549,7 +549,8 @@ class PathsIT {
                 fabric
                     .log(node)
                     .lines()
-                    .filter(line -> line.contains("PathController") && line.contains("connection="))
+                    .filter(line ->
+                        line.contains("TunnelPathController") && line.contains("connection="))
                     .map(line -> line + " at " + node))
             .sorted()
             .toList();

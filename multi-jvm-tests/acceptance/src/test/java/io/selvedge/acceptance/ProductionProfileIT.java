@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
@@ -31,8 +31,8 @@ class ProductionProfileIT {
   private static final String IN_CONNECTOR =
       "kubectl -n selvedge exec daemonset/connector -c node -- ";
 
-  private final LabSession session =
-      LabSession.of("production", new ProgressPrinter(System.out)).withKubelets();
+  private final LabLifecycleManager session =
+      LabLifecycleManager.of("production", new ProgressPrinter(System.out)).withKubelets();
 
   @AfterEach
   void down() {

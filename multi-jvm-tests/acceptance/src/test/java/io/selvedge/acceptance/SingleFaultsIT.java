@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.devtools.DevTools;
 import io.selvedge.lab.JvmCommand;
 import io.selvedge.lab.ProcessRunner;
-import io.selvedge.testkit.FirewallHost;
+import io.selvedge.testkit.FirewallTestHost;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,7 +66,7 @@ edge2  | ip link set eth0 down                                              | pa
   void showsOneProblemInEveryViewAndRepairsIt(
       String node, String fault, String cause, @Nullable String action) throws Exception {
     awaitNoProblem();
-    try (var host = new FirewallHost(Path.of("/run/netns", fabric.lab().netns(node).name()))) {
+    try (var host = new FirewallTestHost(Path.of("/run/netns", fabric.lab().netns(node).name()))) {
       // Only these two programs need the private files of that shell.
       boolean isManaged = fault.matches("start-firewalld|ufw .*");
       ThrowingConsumer<String> shell =

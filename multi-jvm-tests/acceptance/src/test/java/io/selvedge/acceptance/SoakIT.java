@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +27,7 @@ class SoakIT {
   @Test
   void reportsEachKindOfViolationAndCleansUp(@TempDir Path directory)
       throws IOException, InterruptedException {
-    var session = LabSession.of(LAB, new ProgressPrinter(System.out));
+    var session = LabLifecycleManager.of(LAB, new ProgressPrinter(System.out));
     var soak =
         ForkedSelvedge.start(
             directory.resolve("out"),

@@ -5,11 +5,11 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.HostOutage;
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabHostFailureMode;
 import io.selvedge.lab.NetworkPartition;
-import io.selvedge.lab.WeakLinksExample;
-import io.selvedge.lab.WeakLinksExample.Connection;
+import io.selvedge.lab.WeakLinksLabActions;
+import io.selvedge.lab.WeakLinksLabActions.Connection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -38,13 +38,13 @@ class WeakLinksIT {
 
   private LabUnderTest fabric;
   private Lab lab;
-  private WeakLinksExample example;
+  private WeakLinksLabActions example;
 
   @BeforeAll
   void up() {
     fabric = LabUnderTest.up("weak", LabUnderTest.checkout().resolve("examples/weak-links"));
     lab = fabric.lab();
-    example = new WeakLinksExample(lab);
+    example = new WeakLinksLabActions(lab);
     example.createService();
   }
 
@@ -76,9 +76,9 @@ class WeakLinksIT {
     example.shape(profile);
     awaitSettled();
     var connector = fabric.status("edge1").connectors().getFirst();
-    HostOutage.CUT.start(lab, connector);
+    LabHostFailureMode.CUT.start(lab, connector);
     await("failover", () -> !fabric.status("edge1").connectors().contains(connector));
-    HostOutage.CUT.end(lab, connector);
+    LabHostFailureMode.CUT.end(lab, connector);
 
     lab.faultInjector().powerOff("edge1");
     lab.faultInjector().powerOn("edge1", false);

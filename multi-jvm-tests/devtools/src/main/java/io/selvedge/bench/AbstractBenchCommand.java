@@ -4,7 +4,7 @@ package io.selvedge.bench;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.CtrlCCleanupHook;
 import io.selvedge.lab.ProgressPrinter;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -59,11 +59,11 @@ abstract class AbstractBenchCommand implements Callable<Integer> {
       throw new ParameterException(spec.commandLine(), "--rounds must be at least 1");
     }
     var progress = new ProgressPrinter(System.err);
-    try (var _ = new InterruptGuard();
+    try (var _ = new CtrlCCleanupHook();
         var current = GitCheckout.current();
         var baseline = baseline(current, progress)) {
       var compared =
-          BuildComparison.measure(
+          BenchmarkBuildComparison.measure(
               benchmark(current, progress), current, baseline, rounds, progress);
       output.print(spec.commandLine().getOut(), compared::table, compared::document);
       return ExitCode.DONE.code();

@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.TextTable;
-import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.CtrlCCleanupHook;
 import io.selvedge.lab.ProgressPrinter;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,11 +43,12 @@ abstract class AbstractComparisonCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (var _ = new InterruptGuard();
+    try (var _ = new CtrlCCleanupHook();
         var current = GitCheckout.current()) {
       var results = benchmark.apply(new ProgressPrinter(System.err)).measure(current);
       var values =
-          results.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
+          results.stream()
+              .collect(Collectors.toMap(BenchmarkMeasurement::name, BenchmarkMeasurement::value));
       var ratios = new LinkedHashMap<String, Object>();
       var table = new TextTable("", "RATIO");
       for (var ratio : ratioSpecs) {
@@ -61,7 +62,8 @@ abstract class AbstractComparisonCommand implements Callable<Integer> {
         table.row(ratio.getFirst(), String.format(Locale.ROOT, "%.4f", value));
       }
       var measured =
-          new BuildComparison(new MeasurementSeries(current.name(), List.of(results)), null);
+          new BenchmarkBuildComparison(
+              new MeasurementSeries(current.name(), List.of(results)), null);
       var document = new LinkedHashMap<String, Object>(Map.of("ratios", ratios));
       document.putAll(measured.document());
       output.print(

@@ -14,5 +14,5 @@ public interface Benchmark {
    * earlier commit with different classes, so implementations must start it through its {@code
    * ./selvedge} launcher script.
    */
-  List<Measurement> measure(GitCheckout build);
+  List<BenchmarkMeasurement> measure(GitCheckout build);
 }

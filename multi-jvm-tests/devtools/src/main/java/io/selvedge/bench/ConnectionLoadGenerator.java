@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Lab;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -28,7 +28,7 @@ record ConnectionLoadGenerator(Lab lab, EdgeUnderTest edge) {
   private static final int THREADS = 20;
   private static final int TIMEOUT_MILLIS = 900;
 
-  List<Measurement> measure() throws IOException {
+  List<BenchmarkMeasurement> measure() throws IOException {
     var localPod = pod("edge1-b");
     var cloudPod = pod("cloud1-a");
     var specs =
@@ -52,13 +52,13 @@ record ConnectionLoadGenerator(Lab lab, EdgeUnderTest edge) {
         edge.sendUpdate(specs.get(changes++ % specs.size()));
       }
       return List.of(
-          new Measurement(
+          new BenchmarkMeasurement(
               "connections",
               "connection rate while endpoints change",
               Unit.RATE,
               CONNECTIONS_PER_SECOND * DURATION_SECONDS * 1e9 / (System.nanoTime() - start)),
-          new Measurement("connectionChanges", "  endpoint changes", Unit.COUNT, changes),
-          new Measurement(
+          new BenchmarkMeasurement("connectionChanges", "  endpoint changes", Unit.COUNT, changes),
+          new BenchmarkMeasurement(
               "connectionsFailed",
               "  connections that failed or needed a second SYN",
               Unit.COUNT,

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponse;
@@ -47,7 +47,7 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     try {
       var programs = KubernetesBinaries.find(build.file("."), "coredns");
       var lab = ServiceBenchmark.up(build, 0, progress);
@@ -63,10 +63,10 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
     }
   }
 
-  private List<Measurement> measure(Lab lab, EdgeUnderTest edge, KubernetesBinaries programs)
-      throws IOException {
-    var results = new ArrayList<Measurement>();
-    Consumer<Measurement> report =
+  private List<BenchmarkMeasurement> measure(
+      Lab lab, EdgeUnderTest edge, KubernetesBinaries programs) throws IOException {
+    var results = new ArrayList<BenchmarkMeasurement>();
+    Consumer<BenchmarkMeasurement> report =
         result -> {
           results.add(result);
           progress.print(result.label() + ": " + result.text());
@@ -97,22 +97,22 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
       throughputs(servers.subList(0, 2), "tcp").forEach(report);
       latencies(List.of(servers.getFirst(), servers.get(2))).forEach(report);
       report.accept(
-          new Measurement(
+          new BenchmarkMeasurement(
               "corednsRss",
               "CoreDNS memory",
               Unit.BYTES,
               (double) servers.get(1).process().bytes("VmRSS")));
     }
     report.accept(
-        new Measurement(
+        new BenchmarkMeasurement(
             "busyRss",
             "edge memory right after the load",
             Unit.BYTES,
             (double) edge.processes().jvm().bytes("VmRSS")));
     double rssWithDns = edge.settledRss();
-    report.accept(new Measurement("rss", "  one minute later", Unit.BYTES, rssWithDns));
+    report.accept(new BenchmarkMeasurement("rss", "  one minute later", Unit.BYTES, rssWithDns));
     report.accept(
-        new Measurement(
+        new BenchmarkMeasurement(
             "moreRss",
             "  increase over an edge without DNS",
             Unit.BYTES,
@@ -120,7 +120,7 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
     return results;
   }
 
-  private static Measurement start(Lab lab, EdgeUnderTest edge, SyntheticServices services)
+  private static BenchmarkMeasurement start(Lab lab, EdgeUnderTest edge, SyntheticServices services)
       throws IOException {
     edge.stop().preload(services);
     int last = services.size() - 1;
@@ -161,12 +161,12 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
     return answers.getFirst().value();
   }
 
-  private static List<Measurement> throughputs(List<DnsPerf> servers, String mode) {
+  private static List<BenchmarkMeasurement> throughputs(List<DnsPerf> servers, String mode) {
     return measureInTurn(
         servers,
         each -> each.perCpuSecond(mode, ROUND_SECONDS),
         (server, rate) ->
-            new Measurement(
+            new BenchmarkMeasurement(
                 server + "_" + mode,
                 "%s over %s, queries per CPU second"
                     .formatted(server, mode.toUpperCase(Locale.ROOT)),
@@ -174,12 +174,12 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
                 rate));
   }
 
-  private static List<Measurement> latencies(List<DnsPerf> servers) {
+  private static List<BenchmarkMeasurement> latencies(List<DnsPerf> servers) {
     return measureInTurn(
         servers,
         each -> each.p99(QUERIES_PER_SECOND, ROUND_SECONDS),
         (server, p99) ->
-            new Measurement(
+            new BenchmarkMeasurement(
                 server + "_p99",
                 "%s, p99 latency at %d queries per second".formatted(server, QUERIES_PER_SECOND),
                 Unit.SECONDS,
@@ -190,10 +190,10 @@ record DnsBenchmark(ProgressPrinter progress) implements Benchmark {
    * Measures the DNS servers in turn for several rounds and returns each server's median. The first
    * round only warms up caches and JIT compilers.
    */
-  private static List<Measurement> measureInTurn(
+  private static List<BenchmarkMeasurement> measureInTurn(
       List<DnsPerf> servers,
       ToDoubleFunction<DnsPerf> measureOnce,
-      BiFunction<String, Double, Measurement> toMeasurement) {
+      BiFunction<String, Double, BenchmarkMeasurement> toMeasurement) {
     var samples = new LinkedHashMap<String, List<Double>>();
     for (int round = 0; round <= ROUNDS; round++) {
       servers.forEach(each ->

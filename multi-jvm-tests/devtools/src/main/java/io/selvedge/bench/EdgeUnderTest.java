@@ -8,7 +8,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.settings.NodeIdentity;
@@ -210,7 +210,7 @@ final class EdgeUnderTest implements AutoCloseable {
   private SignedRecord sign(ServiceSpec spec) {
     return authority.sign(
         ServiceRecordSplitter.subject(cluster, spec.id()),
-        Scope.OfService.of(spec.id()),
+        ReplicationScope.OfService.of(spec.id()),
         new RecordVersion(1, ++sequence),
         spec);
   }

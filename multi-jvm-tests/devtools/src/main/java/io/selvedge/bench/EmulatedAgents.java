@@ -6,18 +6,18 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
 import io.selvedge.model.ActiveConnectors;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
@@ -27,15 +27,15 @@ import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.ReplicaEffect;
-import io.selvedge.replication.node.ReplicaInput;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
+import io.selvedge.replication.node.ReplicationEffect;
+import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
-import io.selvedge.report.Outbox;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.report.AuditReportOutbox;
 import io.selvedge.report.OutboxSettings;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
@@ -69,8 +69,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the gossip and the reports of many edges on one thread, as kubemark does for kubelets. Each
- * edge has a real {@link RecordReplica} and {@link Outbox}, and sockets at its fabric address. It
- * has no disk, no drivers and no Akka cluster member, and reaches only its connectors.
+ * edge has a real {@link RecordReplicationStateMachine} and {@link AuditReportOutbox}, and sockets
+ * at its fabric address. It has no disk, no drivers and no Akka cluster member, and reaches only
+ * its connectors.
  */
 final class EmulatedAgents implements AutoCloseable {
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(10);
@@ -95,10 +96,10 @@ final class EmulatedAgents implements AutoCloseable {
   private volatile int served;
 
   private record Agent(
-      Subject connector,
+      RecordSubjectId connector,
       RecordSigner signer,
-      RecordReplica replica,
-      Outbox outbox,
+      RecordReplicationStateMachine replica,
+      AuditReportOutbox outbox,
       DatagramChannel gossip,
       DatagramChannel reports) {}
 
@@ -107,7 +108,7 @@ final class EmulatedAgents implements AutoCloseable {
       Path connectorFiles,
       EmulatedTunnels tunnels,
       List<SyntheticNodes.PrivateKeys> keys,
-      View granted)
+      TrustedFabricView granted)
       throws IOException {
     connector = NodeIdentity.load(connectorFiles.resolve("enrollment"));
     settings = NodeSettings.load(connectorFiles.resolve("node.conf"));
@@ -124,8 +125,8 @@ final class EmulatedAgents implements AutoCloseable {
       var host = tunnels.sites().get(agents.size() / EmulatedSite.EDGES).host();
       var signer = new RecordSigner(key.record().privateKey(), key.record().recordKey());
       var replica =
-          new RecordReplica(
-              new RecordReplica.Identity(node, signer, connector.root()),
+          new RecordReplicationStateMachine(
+              new RecordReplicationStateMachine.Identity(node, signer, connector.root()),
               new IndexedRecordSet(),
               new RecordVersion(1, 0),
               this::verify,
@@ -137,7 +138,7 @@ final class EmulatedAgents implements AutoCloseable {
               .toList();
       replica.start(enrollment, Instant.now(), random);
       var outbox =
-          Outbox.of(
+          AuditReportOutbox.of(
               List.of(),
               false,
               Instant.now(),
@@ -154,7 +155,9 @@ final class EmulatedAgents implements AutoCloseable {
       agent.gossip().register(selector, SelectionKey.OP_READ, agent);
       agent.reports().register(selector, SelectionKey.OP_READ, agent);
       replica.on(
-          new ReplicaInput.ReachablePeersChanged(new TreeSet<>(connectors)), Instant.now(), random);
+          new ReplicationInputEvent.ReachablePeersChanged(new TreeSet<>(connectors)),
+          Instant.now(),
+          random);
       agents.add(agent);
     }
     Thread.ofPlatform().daemon().name("emulated-agents").start(loop);
@@ -169,7 +172,7 @@ final class EmulatedAgents implements AutoCloseable {
       Path connectorFiles,
       EmulatedTunnels tunnels,
       List<SyntheticNodes.PrivateKeys> keys,
-      View view)
+      TrustedFabricView view)
       throws IOException {
     for (long start = System.nanoTime();
         System.nanoTime() - start < PUBLISH_TIMEOUT.toNanos();
@@ -197,7 +200,7 @@ final class EmulatedAgents implements AutoCloseable {
                           signer
                               .sign(
                                   node,
-                                  new Scope.OfNode(node),
+                                  new ReplicationScope.OfNode(node),
                                   new RecordVersion(1, 1 + index),
                                   own.get(index))
                               .bytes())
@@ -277,7 +280,7 @@ final class EmulatedAgents implements AutoCloseable {
       // skipped.
       due = Math.max(due, System.nanoTime() - tickNanos * agents.size());
       for (long now = System.nanoTime(); due < now; due += tickNanos) {
-        gossip(agents.get(next), new ReplicaInput.Tick());
+        gossip(agents.get(next), new ReplicationInputEvent.Tick());
         sendReports(agents.get(next));
         next = (next + 1) % agents.size();
         if (next == 0) {
@@ -298,7 +301,7 @@ final class EmulatedAgents implements AutoCloseable {
                   agent.connector(),
                   TunnelStage.LOST,
                   PathKind.NONE,
-                  ReportCause.of("no path is healthy")),
+                  AuditEventCause.of("no path is healthy")),
               Instant.now());
       agent
           .outbox()
@@ -307,7 +310,7 @@ final class EmulatedAgents implements AutoCloseable {
                   agent.connector(),
                   TunnelStage.ESTABLISHED,
                   PathKind.DIRECT,
-                  ReportCause.of("the direct path is healthy")),
+                  AuditEventCause.of("the direct path is healthy")),
               Instant.now());
     }
     served =
@@ -322,7 +325,7 @@ final class EmulatedAgents implements AutoCloseable {
 
   private void receive(Agent agent, DatagramChannel channel, IpAddress from, Bytes datagram) {
     if (channel.equals(agent.gossip())) {
-      gossip(agent, new ReplicaInput.Datagram(from, datagram));
+      gossip(agent, new ReplicationInputEvent.Datagram(from, datagram));
       return;
     }
     try {
@@ -337,9 +340,9 @@ final class EmulatedAgents implements AutoCloseable {
     }
   }
 
-  private void gossip(Agent agent, ReplicaInput input) {
+  private void gossip(Agent agent, ReplicationInputEvent input) {
     for (var effect : agent.replica().on(input, Instant.now(), random)) {
-      if (effect instanceof ReplicaEffect.Send(var to, var datagram) && cloud.contains(to)) {
+      if (effect instanceof ReplicationEffect.Send(var to, var datagram) && cloud.contains(to)) {
         send(agent.gossip(), to, settings.controlPort(), datagram);
       }
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.driver.ipsec.CharonIpsec;
+import io.selvedge.driver.ipsec.CharonIpsecBackend;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
@@ -14,8 +14,8 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -42,7 +42,7 @@ final class EmulatedSite implements AutoCloseable {
   private final List<Connection> connections;
   private final Netns host;
   private final CharonSupervisor charon;
-  private final CharonIpsec daemon;
+  private final CharonIpsecBackend daemon;
 
   /**
    * Creates the site's network namespace and attaches it to a LAN. The namespace is removed
@@ -86,7 +86,7 @@ final class EmulatedSite implements AutoCloseable {
         new CharonSupervisor(
             new CharonSettings(lab.files().resolve(name), CHARON, host.command(List.of())),
             EspBackend.AUTO);
-    daemon = new CharonIpsec(charon, keys);
+    daemon = new CharonIpsecBackend(charon, keys);
   }
 
   Netns host() {
@@ -96,14 +96,15 @@ final class EmulatedSite implements AutoCloseable {
   /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */
   void restartDaemon() throws IOException {
     charon.stop();
-    var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
+    var desired = new TreeMap<String, PlannedHostResource<IpsecResource>>();
     Stream.<IpsecResource>concat(
             keys.stream().map(key -> new IpsecResource.LocalPrivateKey(key.publicKey())),
             connections.stream())
         .forEach(resource ->
             desired.put(
                 resource.key(),
-                new PlannedResource<>(resource, new PlanReason("emulated", List.of()))));
+                new PlannedHostResource<>(
+                    resource, new PlanEntryExplanation("emulated", List.of()))));
     daemon.apply(HostResourceDiff.between(daemon.observe(), desired));
   }
 

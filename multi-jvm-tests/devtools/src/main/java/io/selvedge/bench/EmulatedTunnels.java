@@ -18,7 +18,7 @@ import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,11 +48,11 @@ final class EmulatedTunnels implements AutoCloseable {
   private final ProgressPrinter progress;
 
   /** The records that a node stores, and its view of them. */
-  record StoredRecords(List<SignedRecord> records, View view) {
+  record StoredRecords(List<SignedRecord> records, TrustedFabricView view) {
     static StoredRecords of(Path nodeFiles, List<SignedRecord> records) throws IOException {
       return new StoredRecords(
           records,
-          View.of(
+          TrustedFabricView.of(
               records.stream().flatMap(record -> record.decode().stream()).toList(),
               NodeIdentity.load(nodeFiles.resolve("enrollment")).root()));
     }
@@ -74,7 +74,7 @@ final class EmulatedTunnels implements AutoCloseable {
   EmulatedTunnels(
       Lab lab,
       String site,
-      View view,
+      TrustedFabricView view,
       List<SyntheticNodes.PrivateKeys> keys,
       ProgressPrinter progress) {
     this.progress = progress;
@@ -131,7 +131,7 @@ final class EmulatedTunnels implements AutoCloseable {
     this.size = size;
   }
 
-  static NodeGrant grantOf(SyntheticNodes.PrivateKeys keys, View view) {
+  static NodeGrant grantOf(SyntheticNodes.PrivateKeys keys, TrustedFabricView view) {
     var node = Objects.requireNonNull(view.writerOf(keys.record().recordKey()));
     return Objects.requireNonNull(view.grant(node)).payload();
   }

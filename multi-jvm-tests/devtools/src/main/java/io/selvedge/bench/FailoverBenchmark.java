@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.HostOutage;
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabHostFailureMode;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
@@ -34,17 +34,17 @@ record FailoverBenchmark(Path manifests, int times, ProgressPrinter progress) im
   private static final Duration FLAP_WINDOW = Duration.ofSeconds(6);
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     return build.measureLab(manifests, progress, this::measure);
   }
 
-  private List<Measurement> measure(Lab lab) {
+  private List<BenchmarkMeasurement> measure(Lab lab) {
     var gaps = new ArrayList<Long>();
     int sent = 0;
     int lost = 0;
     awaitPreferredConnectors(lab);
     for (int round = 0; round < 2 * times; round++) {
-      var outage = round % 2 == 0 ? HostOutage.CUT : HostOutage.KILLED;
+      var outage = round % 2 == 0 ? LabHostFailureMode.CUT : LabHostFailureMode.KILLED;
       var connector = lab.requireStatus("edge1").connectors().getFirst();
       Await.sleep(FLAP_WINDOW.plusMillis(ThreadLocalRandom.current().nextInt(400)));
       var failover =
@@ -77,16 +77,17 @@ record FailoverBenchmark(Path manifests, int times, ProgressPrinter progress) im
     }
     Collections.sort(gaps);
     return List.of(
-        new Measurement("outages", "connector failures", Unit.COUNT, gaps.size()),
-        new Measurement(
+        new BenchmarkMeasurement("outages", "connector failures", Unit.COUNT, gaps.size()),
+        new BenchmarkMeasurement(
             "within",
             "failovers within 1.5 s",
             Unit.COUNT,
             (double) gaps.stream().filter(gap -> gap <= TARGET_MILLIS).count()),
-        new Measurement("median", "median outage", Unit.SECONDS, gaps.get(gaps.size() / 2) / 1e3),
-        new Measurement("longest", "longest outage", Unit.SECONDS, gaps.getLast() / 1e3),
-        new Measurement("sent", "pings sent during failback", Unit.COUNT, sent),
-        new Measurement("lost", "pings lost during failback", Unit.COUNT, lost));
+        new BenchmarkMeasurement(
+            "median", "median outage", Unit.SECONDS, gaps.get(gaps.size() / 2) / 1e3),
+        new BenchmarkMeasurement("longest", "longest outage", Unit.SECONDS, gaps.getLast() / 1e3),
+        new BenchmarkMeasurement("sent", "pings sent during failback", Unit.COUNT, sent),
+        new BenchmarkMeasurement("lost", "pings lost during failback", Unit.COUNT, lost));
   }
 
   /**

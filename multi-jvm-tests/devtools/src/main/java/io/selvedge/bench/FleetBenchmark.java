@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
@@ -41,7 +41,7 @@ record FleetBenchmark(
   private static final int MAX_WITHOUT_WORKERS = 256;
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     try {
       var directory = Files.createTempDirectory("selvedge-fleet");
       var file = Files.writeString(directory.resolve("lab.yaml"), lab());
@@ -117,7 +117,7 @@ record FleetBenchmark(
     return number == 0 ? CONNECTOR : CONNECTOR + number;
   }
 
-  private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
+  private List<BenchmarkMeasurement> measure(GitCheckout build, Lab lab) throws IOException {
 
     var connector = NetnsProcesses.of(lab.netns(CONNECTOR));
     settle(connector);
@@ -169,43 +169,46 @@ record FleetBenchmark(
         double recovery = secondsSince(start);
         awaitServed(agents, tunnels);
         return List.of(
-            new Measurement("completeEdges", "complete edges", Unit.COUNT, 2),
-            new Measurement(
+            new BenchmarkMeasurement("completeEdges", "complete edges", Unit.COUNT, 2),
+            new BenchmarkMeasurement(
                 "emulatedEdges",
                 "emulated edges with real IKE SAs, gossip and reports, without Akka",
                 Unit.COUNT,
                 connected),
-            new Measurement("offlineEdges", "offline edges", Unit.COUNT, edges - connected),
-            new Measurement("tunnels", "tunnels of the first connector", Unit.COUNT, established),
-            new Measurement("admissionSeconds", "time to admit all edges", Unit.SECONDS, admission),
-            new Measurement(
+            new BenchmarkMeasurement(
+                "offlineEdges", "offline edges", Unit.COUNT, edges - connected),
+            new BenchmarkMeasurement(
+                "tunnels", "tunnels of the first connector", Unit.COUNT, established),
+            new BenchmarkMeasurement(
+                "admissionSeconds", "time to admit all edges", Unit.SECONDS, admission),
+            new BenchmarkMeasurement(
                 "changeSeconds",
                 "time until a new Community works, while a site reconnects",
                 Unit.SECONDS,
                 large),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "changeRatio", "  relative to a fabric of two edges", Unit.RATIO, large / small),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "idleCpuPercent",
                 "idle CPU time of the connector, in % of a core",
                 Unit.RATIO,
                 idle),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "rssMiB",
                 "memory of the connector's processes",
                 Unit.MEBIBYTES,
                 resident / (double) (1 << 20)),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "recoverySeconds",
                 "time from a restart of the connector until all tunnels are up",
                 Unit.SECONDS,
                 recovery),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "reportsSeconds",
                 "  and until all reports are acknowledged",
                 Unit.SECONDS,
                 secondsSince(start)),
-            new Measurement(
+            new BenchmarkMeasurement(
                 "revocationSeconds",
                 "time until an edge applies a revocation, during the recovery",
                 Unit.SECONDS,
@@ -296,7 +299,7 @@ record FleetBenchmark(
       awaitReplies(lab, false);
       Await.sleep(Duration.ofSeconds(3));
     }
-    return Measurement.percentile(samples, 50);
+    return BenchmarkMeasurement.percentile(samples, 50);
   }
 
   private static void awaitReplies(Lab lab, boolean expected) {

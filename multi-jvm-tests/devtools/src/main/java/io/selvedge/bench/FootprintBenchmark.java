@@ -3,7 +3,7 @@
 package io.selvedge.bench;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.ProgressPrinter;
@@ -34,7 +34,7 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
   private static final Duration MEASURE_TIME = Duration.ofMinutes(1);
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     try {
       build.lab("up", "-f", manifests.toString(), "--tunnels-only");
       var cpuTimesWhenHealthy = NetnsProcesses.cpuTimes();
@@ -49,7 +49,7 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
     }
   }
 
-  private static List<Measurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
+  private static List<BenchmarkMeasurement> measureIdle(NetnsProcesses edge, Duration startCpu) {
     var totalRss =
         measurement("totalRss", "memory of all processes (RSS)", Unit.BYTES, edge.residentBytes());
     long pss = edge.all().stream().mapToLong(ProcessStats::proportionalBytes).sum();
@@ -84,8 +84,9 @@ record FootprintBenchmark(Path manifests, ProgressPrinter progress) implements B
         measurement("libraries", "size of library jars", Unit.BYTES, jars.libraries()));
   }
 
-  private static Measurement measurement(String name, String label, Unit unit, Number value) {
-    return new Measurement(name, label, unit, value.doubleValue());
+  private static BenchmarkMeasurement measurement(
+      String name, String label, Unit unit, Number value) {
+    return new BenchmarkMeasurement(name, label, unit, value.doubleValue());
   }
 
   /**

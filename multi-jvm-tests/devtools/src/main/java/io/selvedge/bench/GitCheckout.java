@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.CtrlCCleanupHook;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
@@ -126,15 +126,15 @@ public final class GitCheckout implements AutoCloseable {
 
   /** A measurement in a running lab. */
   interface LabMeasurement {
-    List<Measurement> measure(Lab lab) throws IOException;
+    List<BenchmarkMeasurement> measure(Lab lab) throws IOException;
   }
 
   /** Starts the benchmark lab from the given manifests, measures it and removes it. */
-  List<Measurement> measureLab(
+  List<BenchmarkMeasurement> measureLab(
       Path manifests, ProgressPrinter progress, LabMeasurement measurement) {
     try {
       lab("up", "-f", manifests.toString());
-      return measurement.measure(LabSession.of(LAB, progress).open());
+      return measurement.measure(LabLifecycleManager.of(LAB, progress).open());
     } catch (IOException failed) {
       throw new LabException("the benchmark failed: " + failed, failed);
     } finally {
@@ -144,7 +144,7 @@ public final class GitCheckout implements AutoCloseable {
 
   /** Removes the benchmark lab, even if the current thread has been interrupted. */
   void removeLab() {
-    InterruptGuard.runCleanup(() -> lab("down"));
+    CtrlCCleanupHook.runCleanup(() -> lab("down"));
   }
 
   /**
@@ -162,7 +162,7 @@ public final class GitCheckout implements AutoCloseable {
   @Override
   public void close() {
     if (temporary) {
-      InterruptGuard.runCleanup(
+      CtrlCCleanupHook.runCleanup(
           () -> git(directory, "worktree", "remove", "--force", directory.toString()));
     }
   }

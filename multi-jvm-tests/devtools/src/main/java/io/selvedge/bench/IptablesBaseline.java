@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * chain per service and one per pod.
  */
 record IptablesBaseline(Netns netns) {
-  List<Measurement> measure(SyntheticServices services) {
+  List<BenchmarkMeasurement> measure(SyntheticServices services) {
     var chains = new StringBuilder(":SERVICES - [0:0]\n");
     var rules = new StringBuilder("-A PREROUTING -j SERVICES\n");
     for (int service = 0; service < services.size(); service++) {

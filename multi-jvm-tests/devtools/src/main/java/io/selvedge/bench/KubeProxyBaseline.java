@@ -53,7 +53,7 @@ final class KubeProxyBaseline implements AutoCloseable {
    * installed, and the first full rule sync alone. The sync time comes from kube-proxy's own
    * metric.
    */
-  List<Measurement> start(SyntheticServices services) throws IOException {
+  List<BenchmarkMeasurement> start(SyntheticServices services) throws IOException {
     services.create(lab, createdServices);
     createdServices = services.size();
     var directory = lab.files().resolve("kubernetes");

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NodeStatusReply;
 import io.selvedge.lab.ProgressPrinter;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -54,27 +54,27 @@ record LargeClusterBenchmark(
   private static final Pattern RECORDS_METRIC = Pattern.compile("(?m)^selvedge_records (\\d+)");
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     var results = new ArrayList<>(measure(build, "kubernetes", "--kubernetes", "--no-operator"));
     results.addAll(measure(build, "folder"));
     return results;
   }
 
-  private List<Measurement> measure(GitCheckout build, String source, String... options) {
+  private List<BenchmarkMeasurement> measure(GitCheckout build, String source, String... options) {
     try {
       var up = Stream.of("up", "-f", manifests.toString());
       build.lab(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
-      var lab = LabSession.of(GitCheckout.LAB, progress).open();
-      var results = new ArrayList<Measurement>();
+      var lab = LabLifecycleManager.of(GitCheckout.LAB, progress).open();
+      var results = new ArrayList<BenchmarkMeasurement>();
       results.add(
-          new Measurement(
+          new BenchmarkMeasurement(
               source,
               source + ": time from startup until all records are signed",
               Unit.SECONDS,
               start(build, lab)));
       Await.sleep(SETTLE_TIME);
       results.add(
-          new Measurement(
+          new BenchmarkMeasurement(
               source + "Rss",
               "  JVM memory (RSS)",
               Unit.BYTES,
@@ -142,7 +142,8 @@ record LargeClusterBenchmark(
   private static long records(String node) {
     try {
       var metrics =
-          new LineClient(LabSession.socket(GitCheckout.LAB, node).orElseThrow(), TIMEOUT)
+          new LineProtocolClient(
+                  LabLifecycleManager.socket(GitCheckout.LAB, node).orElseThrow(), TIMEOUT)
               .request("metrics");
       var found = RECORDS_METRIC.matcher(new String(metrics, StandardCharsets.UTF_8));
       return found.find() ? Long.parseLong(found.group(1)) : 0;
@@ -180,13 +181,13 @@ record LargeClusterBenchmark(
     lab.runKubectl("patch", "community", "line-1", "--type=merge", "-p", patch);
   }
 
-  private List<Measurement> measureLatency(
+  private List<BenchmarkMeasurement> measureLatency(
       String name, String label, int times, IntToDoubleFunction change) {
     progress.print("measuring %d times: %s".formatted(times, label));
     var all = IntStream.range(0, times).mapToDouble(change).sorted().toArray();
     return List.of(
-        new Measurement(name, "  " + label, Unit.SECONDS, all[times / 2]),
-        new Measurement(
+        new BenchmarkMeasurement(name, "  " + label, Unit.SECONDS, all[times / 2]),
+        new BenchmarkMeasurement(
             name + "P99", "    p99", Unit.SECONDS, all[Math.ceilDiv(times * 99, 100) - 1]));
   }
 

@@ -11,23 +11,23 @@ import org.jspecify.annotations.Nullable;
  * The results of all benchmark rounds for one build. Every round contains the same quantities in
  * the same order.
  */
-record MeasurementSeries(String build, List<List<Measurement>> rounds) {
+record MeasurementSeries(String build, List<List<BenchmarkMeasurement>> rounds) {
   MeasurementSeries {
     rounds = rounds.stream().map(List::copyOf).toList();
   }
 
   /** Returns the median of each quantity over all rounds. */
-  List<Measurement> medians() {
+  List<BenchmarkMeasurement> medians() {
     var first = rounds.getFirst();
     return first.stream().map(measurement -> median(first.indexOf(measurement))).toList();
   }
 
   /** Returns the median of the named quantity, or null if it was not measured for this build. */
-  @Nullable Measurement median(String name) {
+  @Nullable BenchmarkMeasurement median(String name) {
     return medians().stream().filter(each -> each.name().equals(name)).findFirst().orElse(null);
   }
 
-  private Measurement median(int quantity) {
+  private BenchmarkMeasurement median(int quantity) {
     var sorted = rounds.stream().mapToDouble(round -> round.get(quantity).value()).sorted();
     double[] values = sorted.toArray();
     int middle = values.length / 2;
@@ -44,7 +44,7 @@ record MeasurementSeries(String build, List<List<Measurement>> rounds) {
     return document;
   }
 
-  private static Map<String, Object> values(List<Measurement> measurements) {
+  private static Map<String, Object> values(List<BenchmarkMeasurement> measurements) {
     var values = new LinkedHashMap<String, Object>();
     measurements.forEach(measurement -> values.put(measurement.name(), measurement.rounded()));
     return values;

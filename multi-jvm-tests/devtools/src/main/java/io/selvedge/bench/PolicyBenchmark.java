@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import static io.selvedge.bench.Measurement.percentile;
+import static io.selvedge.bench.BenchmarkMeasurement.percentile;
 import static io.selvedge.bench.SyntheticPolicies.CLIENT;
 import static io.selvedge.bench.SyntheticPolicies.EDGE;
 import static io.selvedge.bench.SyntheticPolicies.OPEN_PORT;
 import static io.selvedge.bench.SyntheticPolicies.PEER_EDGE;
 import static io.selvedge.bench.SyntheticPolicies.SERVER;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.bench.SyntheticPolicies.Change;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.Await;
@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 
 /**
  * Measures network policies on an edge, side by side with an equal edge that does not enforce them.
- * The lab starts with enforcement turned off. A {@link PolicyRecordSender} then turns it on at only
- * one of the two sites, which do not exchange records.
+ * The lab starts with enforcement turned off. A {@link FakePolicyPublisher} then turns it on at
+ * only one of the two sites, which do not exchange records.
  *
  * @param settleTime the idle time before memory is read, in which the JVMs shrink their heaps
  */
@@ -59,7 +59,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
       int policies, int pods, int localPods, int changes, int starts, int moves, int slices) {}
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     try {
       progress.print("starting two edges with %d pods each".formatted(size.localPods()));
       var lab = ServiceBenchmark.up(build, "policy.yaml", labPods(), progress);
@@ -67,8 +67,8 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
           TIMEOUT,
           "the edges did not establish their direct tunnels before the timeout",
           () -> isDirect(lab, EDGE, PEER_EDGE) && isDirect(lab, CONTROL_EDGE, "edge4"));
-      lab.process(PolicyRecordSender.CONNECTOR).kill();
-      try (var sender = new PolicyRecordSender(lab)) {
+      lab.process(FakePolicyPublisher.CONNECTOR).kill();
+      try (var sender = new FakePolicyPublisher(lab)) {
         return measure(lab, sender);
       } catch (RuntimeException failed) {
         progress.print("last log lines of " + EDGE + ":");
@@ -82,8 +82,9 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
     }
   }
 
-  private List<Measurement> measure(Lab lab, PolicyRecordSender sender) throws IOException {
-    var results = new ArrayList<Measurement>();
+  private List<BenchmarkMeasurement> measure(Lab lab, FakePolicyPublisher sender)
+      throws IOException {
+    var results = new ArrayList<BenchmarkMeasurement>();
     var all = load(lab, sender, size.policies(), 0);
     report(results, memory(lab));
     report(results, connectionRate(lab));
@@ -96,14 +97,14 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
     report(results, List.of(growth(withAll, withFew, fewer)));
     load(lab, sender, size.policies(), few.markerPort());
     lab.cut(NetworkPartition.of("cloud", null));
-    try (var meter = new PodStartMeter(lab)) {
+    try (var meter = new PodStartupPolicyLatencyMeter(lab)) {
       report(results, meter.movePeer(size.moves()));
       report(results, meter.restartPods(size.starts()));
     }
     return results;
   }
 
-  private void report(List<Measurement> results, List<Measurement> part) {
+  private void report(List<BenchmarkMeasurement> results, List<BenchmarkMeasurement> part) {
     part.forEach(result -> progress.print(result.label() + ": " + result.text()));
     results.addAll(part);
   }
@@ -130,7 +131,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
 
   /** Sends a new set of policies, and waits until the kernel enforces it. */
   private SyntheticPolicies load(
-      Lab lab, PolicyRecordSender sender, int policies, int previousMarkerPort) {
+      Lab lab, FakePolicyPublisher sender, int policies, int previousMarkerPort) {
     progress.print("loading %d policies and %d pods".formatted(policies, size.pods()));
     var state = new SyntheticPolicies(policies, size.pods(), size.localPods(), previousMarkerPort);
     for (int attempt = 0; attempt < LOAD_ATTEMPTS; attempt++) {
@@ -155,7 +156,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
         && new ServiceConnectionTester(client, server, state.markerPort() - 1).once().isEmpty();
   }
 
-  private List<Measurement> memory(Lab lab) {
+  private List<BenchmarkMeasurement> memory(Lab lab) {
     Await.sleep(settleTime);
     var with = NetnsProcesses.of(lab.netns(EDGE)).jvm();
     var without = NetnsProcesses.of(lab.netns(CONTROL_EDGE)).jvm();
@@ -165,12 +166,12 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
           return (double) (with.bytes("VmRSS") - without.bytes("VmRSS"));
         });
     return List.of(
-        new Measurement(
+        new BenchmarkMeasurement(
             "rssMiB",
             "additional memory of the edge",
             Unit.MEBIBYTES,
             ServiceBenchmark.median(differences.limit(5)) / (1 << 20)),
-        new Measurement(
+        new BenchmarkMeasurement(
             "rssWithoutMiB",
             "  memory without enforcement",
             Unit.MEBIBYTES,
@@ -178,7 +179,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
   }
 
   /** Measures the two edges in short alternating slices, so that other load affects both. */
-  private List<Measurement> connectionRate(Lab lab) throws IOException {
+  private List<BenchmarkMeasurement> connectionRate(Lab lab) throws IOException {
     connectionsPerSecond(lab, EDGE);
     connectionsPerSecond(lab, CONTROL_EDGE);
     var rates = DoubleStream.builder();
@@ -191,12 +192,12 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
       ratios.add(withFirst ? first / second : second / first);
     }
     return List.of(
-        new Measurement(
+        new BenchmarkMeasurement(
             "connectionRate",
             "new connections between two pods",
             Unit.RATE,
             ServiceBenchmark.median(rates.build())),
-        new Measurement(
+        new BenchmarkMeasurement(
             "connectionRateRatio",
             "  relative to an edge without enforcement",
             Unit.RATIO,
@@ -235,7 +236,7 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
 
   /** Alternates the kinds of change, and returns the milliseconds until each was committed. */
   private Map<Change, List<Double>> timeChanges(
-      Lab lab, PolicyRecordSender sender, SyntheticPolicies state) {
+      Lab lab, FakePolicyPublisher sender, SyntheticPolicies state) {
     var millis = new EnumMap<Change, List<Double>>(Change.class);
     try (var commits = NftCommitCounter.in(lab.netns(EDGE))) {
       for (int i = -WARM_UP_CHANGES; i < size.changes(); i++) {
@@ -259,9 +260,9 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
     return millis;
   }
 
-  private static List<Measurement> latencies(
+  private static List<BenchmarkMeasurement> latencies(
       Map<Change, List<Double>> samples, String suffix, int policies) {
-    var results = new ArrayList<Measurement>();
+    var results = new ArrayList<BenchmarkMeasurement>();
     results.add(
         millis(
             "changeP99Millis" + suffix,
@@ -286,21 +287,21 @@ record PolicyBenchmark(Size size, Duration settleTime, ProgressPrinter progress)
   }
 
   /** Compares medians, because a p99 depends on too few samples to show a trend. */
-  private Measurement growth(
+  private BenchmarkMeasurement growth(
       Map<Change, List<Double>> withAll, Map<Change, List<Double>> withFew, int fewer) {
     double ratio = 0;
     for (var kind : withAll.entrySet()) {
       var baseline = Objects.requireNonNull(withFew.get(kind.getKey()));
       ratio = Math.max(ratio, percentile(kind.getValue(), 50) / percentile(baseline, 50));
     }
-    return new Measurement(
+    return new BenchmarkMeasurement(
         "changeGrowthRatio",
         "median change with %d policies relative to %d".formatted(size.policies(), fewer),
         Unit.RATIO,
         ratio);
   }
 
-  private static Measurement millis(String name, String label, double value) {
-    return new Measurement(name, label, Unit.LATENCY_MILLIS, value);
+  private static BenchmarkMeasurement millis(String name, String label, double value) {
+    return new BenchmarkMeasurement(name, label, Unit.LATENCY_MILLIS, value);
   }
 }

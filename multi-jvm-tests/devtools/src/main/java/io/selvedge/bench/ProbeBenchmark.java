@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -33,11 +33,11 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
   private static final Duration COOL_DOWN = Duration.ofSeconds(8);
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     return build.measureLab(manifests, progress, this::measure);
   }
 
-  private List<Measurement> measure(Lab lab) {
+  private List<BenchmarkMeasurement> measure(Lab lab) {
     progress.print("waiting for " + EDGE + " to become idle");
     await(lab, "direct");
     Await.sleep(Duration.ofMinutes(1));
@@ -47,7 +47,7 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
     }
   }
 
-  private List<Measurement> measureDetection(Lab lab) {
+  private List<BenchmarkMeasurement> measureDetection(Lab lab) {
     var first = new ArrayList<Double>();
     var both = new ArrayList<Double>();
     for (int round = 0; round < times; round++) {
@@ -67,12 +67,12 @@ record ProbeBenchmark(Path manifests, int times, ProgressPrinter progress) imple
       Await.sleep(COOL_DOWN.plusMillis(ThreadLocalRandom.current().nextInt(2_000)));
     }
     return List.of(
-        new Measurement(
+        new BenchmarkMeasurement(
             "noticed",
             "longest time to detect a failed path",
             Unit.SECONDS,
             Collections.max(first)),
-        new Measurement(
+        new BenchmarkMeasurement(
             "left", "  until both ends use the relay", Unit.SECONDS, Collections.max(both)));
   }
 

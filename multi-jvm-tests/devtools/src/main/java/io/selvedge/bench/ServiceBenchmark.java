@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
@@ -52,7 +52,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
           .collect(Collectors.joining());
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     try {
       var programs = KubernetesBinaries.find(build.file("."), "kube-proxy");
       var lab = up(build, PODS, progress);
@@ -66,7 +66,8 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
         progress.print("measuring the edge without services");
         edge.stop().start();
         double baseRss = edge.settledRss();
-        results.add(new Measurement("rss_0", "edge memory without services", Unit.BYTES, baseRss));
+        results.add(
+            new BenchmarkMeasurement("rss_0", "edge memory without services", Unit.BYTES, baseRss));
         for (int size : SIZES) {
           results.addAll(
               measure(
@@ -119,7 +120,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
       Files.writeString(file, texts[1]);
       var up = Stream.of("up", "-f", String.valueOf(file.getParent()));
       build.lab(Stream.concat(up, Stream.of(options)).toArray(String[]::new));
-      return LabSession.of(GitCheckout.LAB, progress).open();
+      return LabLifecycleManager.of(GitCheckout.LAB, progress).open();
     } finally {
       Files.deleteIfExists(file);
       Files.deleteIfExists(labFile);
@@ -132,7 +133,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
    * the time from power-on until a pod on a neighboring edge reaches each of them through its
    * ClusterIP.
    */
-  private Measurement reboot(Lab lab) {
+  private BenchmarkMeasurement reboot(Lab lab) {
     progress.print("rebooting an edge with %d pods while the cloud is unreachable".formatted(PODS));
     var calls = new TreeMap<String, ServiceConnectionTester>();
     for (int i = 0; i < PODS; i++) {
@@ -159,7 +160,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
     lab.faultInjector().powerOn("edge2", true);
     awaitAllPods.run();
     var result =
-        new Measurement(
+        new BenchmarkMeasurement(
             "reboot",
             "offline reboot with %d pods, until all ClusterIPs work".formatted(PODS),
             Unit.SECONDS,
@@ -170,7 +171,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
     return result;
   }
 
-  private List<Measurement> measure(
+  private List<BenchmarkMeasurement> measure(
       SyntheticServices services,
       EdgeUnderTest edge,
       double baseRss,
@@ -178,7 +179,7 @@ record ServiceBenchmark(ProgressPrinter progress) implements Benchmark {
       IptablesBaseline iptables)
       throws IOException {
     boolean compared = COMPARED_SIZES.contains(services.size());
-    var results = new ArrayList<Measurement>();
+    var results = new ArrayList<BenchmarkMeasurement>();
     progress.print("measuring %d services".formatted(services.size()));
     results.add(
         services.seconds(

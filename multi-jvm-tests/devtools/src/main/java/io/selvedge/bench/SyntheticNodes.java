@@ -3,9 +3,9 @@
 package io.selvedge.bench;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RegisteredNode;
-import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
@@ -116,8 +116,9 @@ record SyntheticNodes(int size) {
    * order.
    */
   static List<PrivateKeys> register(int size) throws IOException {
-    var config = LabSession.authorityConfig(GitCheckout.LAB);
-    var registrations = new RegistrationStore(config.resolveSibling("authority/registrations"));
+    var config = LabLifecycleManager.authorityConfig(GitCheckout.LAB);
+    var registrations =
+        new NodeKeyRegistrationStore(config.resolveSibling("authority/registrations"));
     var random = new SecureRandom();
     var all = new ArrayList<PrivateKeys>();
     for (int i = 0; i < size; i++) {

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -25,11 +25,11 @@ record SyntheticServices(int size) {
   static final int PODS = 3;
   private static final int WRITERS = 4;
 
-  Measurement measurement(String name, String label, Unit unit, double value) {
-    return new Measurement(name + "_" + size, label, unit, value);
+  BenchmarkMeasurement measurement(String name, String label, Unit unit, double value) {
+    return new BenchmarkMeasurement(name + "_" + size, label, unit, value);
   }
 
-  Measurement seconds(String name, String label, double value) {
+  BenchmarkMeasurement seconds(String name, String label, double value) {
     return measurement(name, label, Unit.SECONDS, value);
   }
 
@@ -58,7 +58,7 @@ record SyntheticServices(int size) {
         IntStream.range(0, PODS)
             .mapToObj(pod ->
                 new ServiceSpec.Pod(
-                    new Subject(cluster, new UUID(1, pod).toString()),
+                    new RecordSubjectId(cluster, new UUID(1, pod).toString()),
                     podName(service, pod),
                     IpAddress.parse(address(service, pod, generation)),
                     ServiceSpec.PodAttributes.DEFAULT))

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
@@ -62,8 +62,8 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
 
   /** The path between the pods of two edges, as their status must report it. */
   private record LabPath(String from, String to, String path, String esp, List<String> nodes) {
-    PodTraffic traffic(Lab lab) {
-      return new PodTraffic(
+    PodTrafficGenerator traffic(Lab lab) {
+      return new PodTrafficGenerator(
           lab.netns(from + "-a"),
           lab.netns(to + "-a"),
           lab.podAddress(to + "-a"),
@@ -83,12 +83,12 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
   }
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     progress.print("starting the lab");
     return build.measureLab(manifests, progress, lab -> measure(build, lab));
   }
 
-  private List<Measurement> measure(GitCheckout build, Lab lab) throws IOException {
+  private List<BenchmarkMeasurement> measure(GitCheckout build, Lab lab) throws IOException {
     boolean hasPlugin = Files.isDirectory(build.file("node-runtime/esp-plugin"));
     var paths = new LinkedHashMap<Candidate, LabPath>();
     paths.put(
@@ -102,7 +102,7 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
           Candidate.LIBIPSEC,
           new LabPath("edge3", "edge4", "lan", "libipsec", List.of("edge3", "edge4")));
     }
-    var candidates = new LinkedHashMap<Candidate, PodTraffic>();
+    var candidates = new LinkedHashMap<Candidate, PodTrafficGenerator>();
     lab.cut(NetworkPartition.of("edge1", "edge5"));
     for (var each : paths.entrySet()) {
       for (var node : each.getValue().nodes()) {
@@ -115,14 +115,15 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     progress.print("starting the other candidates");
     var lan = lab.netns("box-plant");
     lan.nft("flush ruleset"); // The lab's counters would add to the cost of every packet.
-    candidates.put(Candidate.NEBULA, new HostPair(lab, lan, 1).nebula());
-    candidates.put(Candidate.WIREGUARD, new HostPair(lab, lan, 2).wireguard(wireguard));
-    candidates.put(Candidate.PLAIN, new HostPair(lab, lan, 3).plain());
-    candidates.put(Candidate.RULES, new HostPair(lab, lan, 4).plainWithRules(lab));
+    candidates.put(Candidate.NEBULA, new BaselineHostPair(lab, lan, 1).nebula());
+    candidates.put(Candidate.WIREGUARD, new BaselineHostPair(lab, lan, 2).wireguard(wireguard));
+    candidates.put(Candidate.PLAIN, new BaselineHostPair(lab, lan, 3).plain());
+    candidates.put(Candidate.RULES, new BaselineHostPair(lab, lan, 4).plainWithRules(lab));
     if (hasPlugin) {
       var plugin = build.file("target/dist/libstrongswan-selvedge-esp.so");
-      candidates.put(Candidate.TWO_TUNNELS, new HostPair(lab, lan, 5).plugin(plugin, 2));
-      candidates.put(Candidate.MANY_TUNNELS, new HostPair(lab, lan, 6).plugin(plugin, 2_000));
+      candidates.put(Candidate.TWO_TUNNELS, new BaselineHostPair(lab, lan, 5).plugin(plugin, 2));
+      candidates.put(
+          Candidate.MANY_TUNNELS, new BaselineHostPair(lab, lan, 6).plugin(plugin, 2_000));
     }
     for (var router : List.of("wan", "box-cloud", "box-plant", "box-remote")) {
       for (var link :
@@ -139,9 +140,9 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
       var _ = traffic.cpuSecondsPerMillionPackets(); // warms up
     }
 
-    var rounds = new ArrayList<List<Measurement>>();
+    var rounds = new ArrayList<List<BenchmarkMeasurement>>();
     for (int round = 1; round <= ROUNDS; round++) {
-      var bulk = new LinkedHashMap<Candidate, PodTraffic.Bulk>();
+      var bulk = new LinkedHashMap<Candidate, PodTrafficGenerator.Bulk>();
       var packets = new LinkedHashMap<Candidate, Double>();
       for (var each : candidates.entrySet()) {
         var path = paths.get(each.getKey());
@@ -176,9 +177,9 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
    *
    * @param packets the CPU seconds for a million small packets
    */
-  static List<Measurement> measurements(
-      Map<Candidate, PodTraffic.Bulk> bulk, Map<Candidate, Double> packets) {
-    var all = new ArrayList<Measurement>();
+  static List<BenchmarkMeasurement> measurements(
+      Map<Candidate, PodTrafficGenerator.Bulk> bulk, Map<Candidate, Double> packets) {
+    var all = new ArrayList<BenchmarkMeasurement>();
     bulk.forEach((of, result) ->
         all.add(
             value("cpuPerGiB", "CPU time per GiB", of, Unit.SECONDS, result.cpuSecondsPerGiB())));
@@ -206,12 +207,14 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
                 of,
                 Unit.LATENCY_MILLIS,
                 result.roundTripMillis())));
-    var values = all.stream().collect(Collectors.toMap(Measurement::name, Measurement::value));
+    var values =
+        all.stream()
+            .collect(Collectors.toMap(BenchmarkMeasurement::name, BenchmarkMeasurement::value));
     for (var other : List.of(Candidate.WIREGUARD, Candidate.LIBIPSEC, Candidate.NEBULA)) {
       ratio(values, "cpuPerGiB", "cpuPerGiB" + other.suffix)
           .ifPresent(ratio ->
               all.add(
-                  new Measurement(
+                  new BenchmarkMeasurement(
                       "cpuPerGiBRatioTo" + other.suffix,
                       "CPU time per GiB, ratio to " + other.label,
                       Unit.RATIO,
@@ -220,7 +223,7 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     ratio(values, "cpuPerMillionPackets", "cpuPerMillionPacketsWireguard")
         .ifPresent(ratio ->
             all.add(
-                new Measurement(
+                new BenchmarkMeasurement(
                     "cpuPerPacketRatioToWireguard",
                     "CPU time per packet, ratio to wireguard-go",
                     Unit.RATIO,
@@ -228,7 +231,7 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     ratio(values, "cpuPerMillionPacketsManyTunnels", "cpuPerMillionPacketsTwoTunnels")
         .ifPresent(ratio ->
             all.add(
-                new Measurement(
+                new BenchmarkMeasurement(
                     "cpuPerPacketRatioOfManyTunnels",
                     "CPU time per packet, ratio of 2,000 tunnels to 2",
                     Unit.RATIO,
@@ -236,13 +239,13 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     double plain = Objects.requireNonNull(packets.get(Candidate.PLAIN));
     double rules = Objects.requireNonNull(packets.get(Candidate.RULES)) - plain;
     all.add(
-        new Measurement(
+        new BenchmarkMeasurement(
             "rulesCpuPerMillionPackets",
             "CPU time of one node's rules per million packets",
             Unit.SECONDS,
             rules / 2));
     all.add(
-        new Measurement(
+        new BenchmarkMeasurement(
             "rulesCpuRatioToPlain",
             "CPU time of the rules, ratio to no tunnel",
             Unit.RATIO,
@@ -250,9 +253,9 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     return all;
   }
 
-  private static Measurement value(
+  private static BenchmarkMeasurement value(
       String name, String label, Candidate of, Unit unit, double value) {
-    return new Measurement(name + of.suffix, label + ": " + of.label, unit, value);
+    return new BenchmarkMeasurement(name + of.suffix, label + ": " + of.label, unit, value);
   }
 
   private static OptionalDouble ratio(Map<String, Double> values, String dividend, String divisor) {

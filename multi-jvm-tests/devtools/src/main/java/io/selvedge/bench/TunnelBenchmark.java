@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
@@ -26,11 +26,11 @@ record TunnelBenchmark(
   private static final String CONNECTOR = "cloud2";
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
     return build.measureLab(manifests, progress, this::measure);
   }
 
-  private List<Measurement> measure(Lab lab) throws IOException {
+  private List<BenchmarkMeasurement> measure(Lab lab) throws IOException {
     if (workers) {
       var fabric = lab.intentDirectory().resolve("fabric.yaml");
       AtomicFile.write(fabric, Files.readString(fabric) + "  connectorWorkers: true\n");
@@ -55,17 +55,17 @@ record TunnelBenchmark(
       var before = jvm.cpuTime();
       double seconds = sites.connect();
       return List.of(
-          new Measurement(
+          new BenchmarkMeasurement(
               "again",
               "time to re-establish " + synthetic.size() + " tunnels",
               Unit.SECONDS,
               seconds),
-          new Measurement(
+          new BenchmarkMeasurement(
               "jvm",
               "  CPU time of the JVM and its child processes",
               Unit.SECONDS,
               jvm.cpuTime().minus(before).toMillis() / 1e3),
-          new Measurement(
+          new BenchmarkMeasurement(
               "daemon",
               "  CPU time of the IKE daemons",
               Unit.SECONDS,
@@ -73,7 +73,7 @@ record TunnelBenchmark(
                       .mapToLong(each -> ProcessStats.of(each.pid()).cpuTime().toMillis())
                       .sum()
                   / 1e3),
-          new Measurement(
+          new BenchmarkMeasurement(
               "memory",
               "peak JVM memory per tunnel, in kB",
               Unit.COUNT,

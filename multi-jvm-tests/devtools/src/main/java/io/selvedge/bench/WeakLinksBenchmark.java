@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.bench.Measurement.Unit;
+import io.selvedge.bench.BenchmarkMeasurement.Unit;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.PingReport;
 import io.selvedge.lab.Pinger;
 import io.selvedge.lab.ProgressPrinter;
-import io.selvedge.lab.WeakLinksExample;
+import io.selvedge.lab.WeakLinksLabActions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,8 +41,8 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
   private static final String SECOND_NODES = "(?s).*(name: (cloud2|edge2)\\n|kind: Community).*";
 
   @Override
-  public List<Measurement> measure(GitCheckout build) {
-    var results = new ArrayList<Measurement>();
+  public List<BenchmarkMeasurement> measure(GitCheckout build) {
+    var results = new ArrayList<BenchmarkMeasurement>();
     results.add(
         inLab(
             build,
@@ -66,7 +66,7 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
   }
 
   /** Runs the example without its link profile. */
-  private <T> T inLab(GitCheckout build, boolean oneTunnel, Function<WeakLinksExample, T> task) {
+  private <T> T inLab(GitCheckout build, boolean oneTunnel, Function<WeakLinksLabActions, T> task) {
     try {
       var directory = Files.createTempDirectory("selvedge-weak-links-");
       try (var files = Files.list(manifests)) {
@@ -78,7 +78,8 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
           }
         }
         build.lab("up", "-f", directory.toString());
-        return task.apply(new WeakLinksExample(LabSession.of(GitCheckout.LAB, progress).open()));
+        return task.apply(
+            new WeakLinksLabActions(LabLifecycleManager.of(GitCheckout.LAB, progress).open()));
       } finally {
         build.removeLab();
         Lab.delete(directory);
@@ -97,17 +98,17 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
         .replaceAll("(?m)^ +- .*(cloud2|edge2|name: port).*\n", "");
   }
 
-  private Measurement idle(WeakLinksExample example, String name, String label) {
+  private BenchmarkMeasurement idle(WeakLinksLabActions example, String name, String label) {
     progress.print(
         "waiting for the edge to become idle, then counting its traffic for four minutes");
     Await.sleep(SETTLE_TIME);
     long before = example.routerBytes();
     Await.sleep(IDLE_TIME);
-    return new Measurement(
+    return new BenchmarkMeasurement(
         name, label, Unit.RATE, (example.routerBytes() - before) / (double) IDLE_TIME.toSeconds());
   }
 
-  private List<Measurement> profiles(WeakLinksExample example) {
+  private List<BenchmarkMeasurement> profiles(WeakLinksLabActions example) {
     var lab = example.lab();
     var connector = lab.topology().node("cloud1").address().toString();
     example.createService();
@@ -125,7 +126,7 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
         }
         long end = System.nanoTime() + perProfile.toNanos();
         while (System.nanoTime() - end < 0) {
-          refused += example.connect() == WeakLinksExample.Connection.REFUSED ? 1 : 0;
+          refused += example.connect() == WeakLinksLabActions.Connection.REFUSED ? 1 : 0;
           Await.sleep(Duration.ofMillis(500));
         }
         var reports = Pinger.stop(pingers);
@@ -139,9 +140,9 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
       }
     }
     return List.of(
-        new Measurement(
+        new BenchmarkMeasurement(
             "extraLossPercent", "highest extra loss, in percentage points", Unit.RATIO, extraLoss),
-        new Measurement(
+        new BenchmarkMeasurement(
             "refusedConnections", "refused connections to a Service", Unit.COUNT, refused));
   }
 
@@ -151,8 +152,8 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
         / reports.stream().mapToInt(PingReport::sent).sum();
   }
 
-  private Measurement readdress(
-      WeakLinksExample example, int lossPercent, int firstHost, String name) {
+  private BenchmarkMeasurement readdress(
+      WeakLinksLabActions example, int lossPercent, int firstHost, String name) {
     example.shape("4g loss=%d%%".formatted(lossPercent));
     var seconds = new ArrayList<Double>();
     for (int i = 0; i < times; i++) {
@@ -165,10 +166,10 @@ record WeakLinksBenchmark(Path manifests, Duration perProfile, int times, Progre
     progress.print(
         "seconds until reachable at a new address, at %d%% loss: %s"
             .formatted(lossPercent, seconds));
-    return new Measurement(
+    return new BenchmarkMeasurement(
         name,
         "99th percentile of the outage after a new address, at %d%% loss".formatted(lossPercent),
         Unit.SECONDS,
-        Measurement.percentile(seconds, 99));
+        BenchmarkMeasurement.percentile(seconds, 99));
   }
 }

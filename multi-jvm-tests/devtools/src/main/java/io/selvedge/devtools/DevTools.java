@@ -3,8 +3,8 @@
 package io.selvedge.devtools;
 
 import io.selvedge.bench.BenchCommand;
-import io.selvedge.cli.CliExtension;
-import io.selvedge.cli.LabSelector;
+import io.selvedge.cli.DevToolsCliExtension;
+import io.selvedge.cli.LabSelectionOptions;
 import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.node.HelpGroups;
 import io.selvedge.cli.node.HelpGroups.Group;
@@ -20,7 +20,7 @@ import picocli.CommandLine;
  * The main class of {@code ./selvedge} in a source checkout. It adds the developer commands and the
  * {@code --lab} option to {@link Selvedge}.
  */
-public final class DevTools implements CliExtension {
+public final class DevTools implements DevToolsCliExtension {
   private static final String LAB_COMMANDS = "demo lab soak";
   private static final String DEVELOPMENT_COMMANDS =
       "build check test simulate bench fuzz mutations images package release";
@@ -44,7 +44,7 @@ public final class DevTools implements CliExtension {
   }
 
   @Override
-  public LabSelector labSelector() {
+  public LabSelectionOptions labSelector() {
     return new LabOption();
   }
 
@@ -60,18 +60,18 @@ public final class DevTools implements CliExtension {
   private static Object create(String name) {
     return switch (name) {
       case "bench" -> new BenchCommand();
-      case "build" -> new HelpOnlyCommand.BuildCheckout();
-      case "check" -> new HelpOnlyCommand.RunChecks();
+      case "build" -> new LauncherCommandHelpStub.BuildCheckout();
+      case "check" -> new LauncherCommandHelpStub.RunChecks();
       case "demo" -> new DemoCommand();
-      case "fuzz" -> new HelpOnlyCommand.RunFuzz();
-      case "images" -> new HelpOnlyCommand.BuildImages();
+      case "fuzz" -> new LauncherCommandHelpStub.RunFuzz();
+      case "images" -> new LauncherCommandHelpStub.BuildImages();
       case "lab" -> new LabCommand();
-      case "mutations" -> new HelpOnlyCommand.RunMutations();
-      case "package" -> new HelpOnlyCommand.BuildPackage();
-      case "release" -> new HelpOnlyCommand.BuildRelease();
+      case "mutations" -> new LauncherCommandHelpStub.RunMutations();
+      case "package" -> new LauncherCommandHelpStub.BuildPackage();
+      case "release" -> new LauncherCommandHelpStub.BuildRelease();
       case "simulate" -> new SimulateCommand();
       case "soak" -> new SoakCommand();
-      case "test" -> new HelpOnlyCommand.RunTests();
+      case "test" -> new LauncherCommandHelpStub.RunTests();
       default -> throw LazySubcommands.unknown(name);
     };
   }

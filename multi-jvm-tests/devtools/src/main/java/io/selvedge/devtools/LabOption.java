@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.devtools;
 
-import io.selvedge.cli.LabSelector;
+import io.selvedge.cli.LabSelectionOptions;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.lab.LabConsole;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.LabNodeFiles;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabWebConsoleForwarder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The {@code --lab} option that the product's commands accept in a source checkout. */
-final class LabOption extends LabSelector {
+final class LabOption extends LabSelectionOptions {
   @Option(
       names = "--lab",
       paramLabel = "NAME",
@@ -33,7 +33,9 @@ final class LabOption extends LabSelector {
 
   @Override
   public Optional<Path> config() {
-    return isSelected() ? Optional.of(LabSession.authorityConfig(lab())) : Optional.empty();
+    return isSelected()
+        ? Optional.of(LabLifecycleManager.authorityConfig(lab()))
+        : Optional.empty();
   }
 
   @Override
@@ -41,13 +43,13 @@ final class LabOption extends LabSelector {
     if (!isSelected()) {
       return Optional.empty();
     }
-    var own = node == null ? Optional.<Path>empty() : LabSession.socket(lab(), node);
-    return own.isPresent() ? own : Optional.of(LabSession.authoritySocket(lab()));
+    var own = node == null ? Optional.<Path>empty() : LabLifecycleManager.socket(lab(), node);
+    return own.isPresent() ? own : Optional.of(LabLifecycleManager.authoritySocket(lab()));
   }
 
   @Override
   public void requireAuthorityNetwork() {
-    var authority = LabSession.authorityIfOutside(lab());
+    var authority = LabLifecycleManager.authorityIfOutside(lab());
     if (authority.isPresent()) {
       throw new CommandException(
           ExitCode.USAGE,
@@ -58,7 +60,7 @@ final class LabOption extends LabSelector {
 
   @Override
   public int forwardConsole(int port, @Nullable Integer localPort) {
-    return LabConsole.forward(lab(), port, localPort);
+    return LabWebConsoleForwarder.forward(lab(), port, localPort);
   }
 
   @Override
@@ -87,10 +89,12 @@ final class LabOption extends LabSelector {
   }
 
   private boolean isSelected() {
-    return isGiven() || !lab().equals(LabSession.DEFAULT) || LabSession.isUp(LabSession.DEFAULT);
+    return isGiven()
+        || !lab().equals(LabLifecycleManager.DEFAULT)
+        || LabLifecycleManager.isUp(LabLifecycleManager.DEFAULT);
   }
 
   private String lab() {
-    return Objects.requireNonNullElse(name, LabSession.defaultName());
+    return Objects.requireNonNullElse(name, LabLifecycleManager.defaultName());
   }
 }

@@ -5,10 +5,10 @@ package io.selvedge.soak;
 import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.Await;
-import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.CtrlCCleanupHook;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.demo.DemoCommand;
@@ -78,8 +78,8 @@ public final class SoakCommand implements Callable<Integer> {
       Files.deleteIfExists(output.resolve(stale));
     }
     ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
-    var session = LabSession.of(name, progress);
-    try (var _ = new InterruptGuard()) {
+    var session = LabLifecycleManager.of(name, progress);
+    try (var _ = new CtrlCCleanupHook()) {
       var lab =
           session.up(DemoCommand.example("examples/soak"), (_, _) -> List.of(), START_TIMEOUT);
       var diagnostics = new FailureDiagnostics(progress);
@@ -89,11 +89,11 @@ public final class SoakCommand implements Callable<Integer> {
           throw new LabException("the lab did not become healthy: " + lab.unhealthyNodes());
         }
         var report = run(lab, diagnostics);
-        InterruptGuard.runCleanup(() -> write(report));
+        CtrlCCleanupHook.runCleanup(() -> write(report));
         return (report.violations().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
       } finally {
         try {
-          InterruptGuard.runCleanup(() -> diagnostics.close(lab));
+          CtrlCCleanupHook.runCleanup(() -> diagnostics.close(lab));
         } finally {
           session.down();
         }
@@ -115,24 +115,24 @@ public final class SoakCommand implements Callable<Integer> {
     var nodes =
         lab.topology().nodes().stream()
             .map(node ->
-                new SoakModel.Node(
+                new SoakReachabilityOracle.Node(
                     node.name(), node.site(), !lab.fabric().member(node.name()).isEdge()))
             .toList();
-    var model = new SoakModel(nodes, log::now);
-    try (var prober = new SoakProber(model, log, SoakLab.serviceAddresses(lab))) {
+    var model = new SoakReachabilityOracle(nodes, log::now);
+    try (var prober = new SoakProber(model, log, SoakFaultInjector.serviceAddresses(lab))) {
       var sampler = new SoakSampler(lab, log, prober);
       var timer = Executors.newSingleThreadScheduledExecutor();
       Runnable diagnose = () -> diagnose(lab, log, diagnostics);
       var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
       var _ = timer.scheduleWithFixedDelay(diagnose, 1, 1, TimeUnit.SECONDS);
       try {
-        play(lab, new SoakLab(lab, model, prober, log), log);
+        play(lab, new SoakFaultInjector(lab, model, prober, log), log);
       } catch (RuntimeException e) {
         log.violation("the soak ended early: " + e.getMessage());
       } finally {
-        InterruptGuard.runCleanup(timer::close);
+        CtrlCCleanupHook.runCleanup(timer::close);
       }
-      InterruptGuard.runCleanup(sampler::sample);
+      CtrlCCleanupHook.runCleanup(sampler::sample);
       var probes = sampler.totals();
       for (var kind :
           List.of(SoakProber.Kind.REACHABLE, SoakProber.Kind.DENIED, SoakProber.Kind.DNS)) {
@@ -140,7 +140,7 @@ public final class SoakCommand implements Callable<Integer> {
           log.violation("no probe of the kind %s was sent".formatted(kind));
         }
       }
-      InterruptGuard.runCleanup(diagnose);
+      CtrlCCleanupHook.runCleanup(diagnose);
       return new SoakReport(
           seed,
           log.now(),
@@ -165,13 +165,13 @@ public final class SoakCommand implements Callable<Integer> {
     }
   }
 
-  private void play(Lab lab, SoakLab soak, SoakLog log) {
+  private void play(Lab lab, SoakFaultInjector soak, SoakLog log) {
     long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
     progress.print(
         "running %d round%s with seed %d; the events are in %s"
             .formatted(rounds, rounds == 1 ? "" : "s", seed, output.resolve("events.log")));
     soak.populate();
-    Await.sleep(Duration.ofMillis(SoakModel.SYNC_MILLIS));
+    Await.sleep(Duration.ofMillis(SoakReachabilityOracle.SYNC_MILLIS));
     for (int round = 0; round < rounds; round++) {
       if (round > 0 && round >= rounds / 8) {
         soak.spareTwoNodes();

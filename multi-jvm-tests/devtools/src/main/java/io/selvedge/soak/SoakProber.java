@@ -64,12 +64,12 @@ final class SoakProber implements AutoCloseable {
   }
 
   /** The destination of a probe. The app is that of a Service or a DNS name, and null for a pod. */
-  private record Target(SoakModel.Pod client, String name, @Nullable String app) {}
+  private record Target(SoakReachabilityOracle.Pod client, String name, @Nullable String app) {}
 
   private record Probe(Target target, long sentAt, List<Kind> kinds) {}
 
   private static final class Sockets {
-    final SoakModel.Pod pod;
+    final SoakReachabilityOracle.Pod pod;
     final Netns netns;
     final InetSocketAddress address;
 
@@ -81,25 +81,25 @@ final class SoakProber implements AutoCloseable {
     long nextProbe;
     long nextFlow;
 
-    Sockets(SoakModel.Pod pod, Netns netns, String address) {
+    Sockets(SoakReachabilityOracle.Pod pod, Netns netns, String address) {
       this.pod = pod;
       this.netns = netns;
       this.address = new InetSocketAddress(address, PORT);
     }
   }
 
-  private final SoakModel model;
+  private final SoakReachabilityOracle model;
   private final SoakLog log;
   private final Map<String, String> serviceAddresses;
   private final Selector selector = Selector.open();
-  private final Map<SoakModel.Pod, Sockets> pods = new HashMap<>();
+  private final Map<SoakReachabilityOracle.Pod, Sockets> pods = new HashMap<>();
   private final Map<Short, Probe> pending = new HashMap<>();
   private final Map<Target, Long> failingSince = new HashMap<>();
   private final Map<Kind, Count> counts = new TreeMap<>();
   private short nextId;
 
   /** Starts the probing thread. The map contains the cluster IP of each app's Service. */
-  SoakProber(SoakModel model, SoakLog log, Map<String, String> serviceAddresses)
+  SoakProber(SoakReachabilityOracle model, SoakLog log, Map<String, String> serviceAddresses)
       throws IOException {
     this.model = model;
     this.log = log;
@@ -107,7 +107,7 @@ final class SoakProber implements AutoCloseable {
     Thread.ofPlatform().daemon().name("prober").start(this::run);
   }
 
-  synchronized void add(SoakModel.Pod pod, Netns netns, String address) {
+  synchronized void add(SoakReachabilityOracle.Pod pod, Netns netns, String address) {
     var sockets = new Sockets(pod, netns, address);
     open(sockets, PORT);
     sockets.nextProbe = log.now() + Math.floorMod(pod.name().hashCode() * 761L, INTERVAL_MILLIS);
@@ -115,7 +115,7 @@ final class SoakProber implements AutoCloseable {
   }
 
   /** Closes the sockets of a pod, which would otherwise keep its network namespace alive. */
-  synchronized void remove(SoakModel.Pod pod) {
+  synchronized void remove(SoakReachabilityOracle.Pod pod) {
     var sockets = pods.remove(pod);
     if (sockets != null) {
       sockets.channels.forEach(SoakProber::close);
@@ -258,7 +258,7 @@ final class SoakProber implements AutoCloseable {
     }
   }
 
-  private void checkArrival(Probe probe, SoakModel.Pod server) {
+  private void checkArrival(Probe probe, SoakReachabilityOracle.Pod server) {
     var client = probe.target().client();
     var app = probe.target().app();
     if (model.mustDrop(client, server)) {

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 /**
  * The {@code selvedge soak} command, which runs the simulator's scenarios in a lab for hours.
- * {@link io.selvedge.soak.SoakSchedule} generates the events, {@link io.selvedge.soak.SoakLab}
- * applies them, and {@link io.selvedge.soak.SoakProber} compares the traffic with {@link
- * io.selvedge.soak.SoakModel}.
+ * {@link io.selvedge.soak.SoakSchedule} generates the events, {@link
+ * io.selvedge.soak.SoakFaultInjector} applies them, and {@link io.selvedge.soak.SoakProber}
+ * compares the traffic with {@link io.selvedge.soak.SoakReachabilityOracle}.
  */
 @NullMarked
 package io.selvedge.soak;

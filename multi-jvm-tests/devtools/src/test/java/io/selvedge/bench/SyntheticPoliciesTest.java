@@ -9,11 +9,11 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.policy.GatewayAddressSubstitutions;
-import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import io.selvedge.plan.policy.PolicyCompiler;
-import io.selvedge.plan.policy.PolicyInputs;
+import io.selvedge.plan.policy.PolicyCompilerInputs;
+import io.selvedge.plan.policy.PolicyNatAddressMap;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.wire.MalformedRecordException;
@@ -79,26 +79,26 @@ class SyntheticPoliciesTest {
     }
   }
 
-  private static PolicyInputs inputs(PolicyIntent intent) {
-    var self = new Subject("beijing", SyntheticPolicies.EDGE);
+  private static PolicyCompilerInputs inputs(PolicyIntent intent) {
+    var self = new RecordSubjectId("beijing", SyntheticPolicies.EDGE);
     var cidr = Cidr.parse("10.244.1.0/24");
     var local = Objects.requireNonNull(intent.podsByNode().get(SyntheticPolicies.EDGE));
     var cloud = Objects.requireNonNull(intent.podsByNode().get(SyntheticPolicies.CLOUD_NODE));
-    var attachments = new ArrayList<PodAttachment>();
+    var attachments = new ArrayList<PodBridgeAttachment>();
     for (var pod : local.values()) {
       var address = cidr.address(2 + attachments.size());
       attachments.add(
-          new PodAttachment(
+          new PodBridgeAttachment(
               pod.name(), pod.namespace(), pod.name(), "", List.of(address), Bytes.EMPTY));
     }
     var snapshot =
         new TrustedPolicies.Snapshot(true, true, 0, intent.policies(), intent.namespaces(), cloud);
-    return new PolicyInputs(
+    return new PolicyCompilerInputs(
         self,
-        Map.of(self, new PolicyInputs.NodeCidrs(true, new TreeSet<>(Set.of(cidr)))),
+        Map.of(self, new PolicyCompilerInputs.NodeCidrs(true, new TreeSet<>(Set.of(cidr)))),
         new TrustedPolicies(snapshot, false, Map.of(self, new NodePods(local)), Map.of()),
         attachments,
         List.of(),
-        GatewayAddressSubstitutions.NONE);
+        PolicyNatAddressMap.NONE);
   }
 }

@@ -5,7 +5,7 @@ package io.selvedge.bench;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.bench.PodTraffic.Bulk;
+import io.selvedge.bench.PodTrafficGenerator.Bulk;
 import io.selvedge.bench.ThroughputBenchmark.Candidate;
 import java.util.EnumMap;
 import java.util.Map;
@@ -55,12 +55,13 @@ class ThroughputBenchmarkTest {
         64 bytes from 10.244.2.2: icmp_seq=2 ttl=62 time=131 ms
         64 bytes from 10.244.2.2: icmp_seq=4 ttl=62 time=7.80 ms
         """;
-    assertThat(PodTraffic.medianRoundTrip(output)).isEqualTo(7.8);
-    assertThatThrownBy(() -> PodTraffic.medianRoundTrip("")).hasMessageContaining("no ping");
+    assertThat(PodTrafficGenerator.medianRoundTrip(output)).isEqualTo(7.8);
+    assertThatThrownBy(() -> PodTrafficGenerator.medianRoundTrip(""))
+        .hasMessageContaining("no ping");
   }
 
   private Map<String, Double> values() {
     return ThroughputBenchmark.measurements(bulk, packets).stream()
-        .collect(Collectors.toMap(Measurement::name, Measurement::value));
+        .collect(Collectors.toMap(BenchmarkMeasurement::name, BenchmarkMeasurement::value));
   }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.devtools;
 
-import io.selvedge.cli.CliExtension;
+import io.selvedge.cli.DevToolsCliExtension;
 import io.selvedge.cli.Selvedge;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -17,6 +17,6 @@ final class DevToolsExtension implements BeforeAllCallback, AfterAllCallback {
 
   @Override
   public void afterAll(ExtensionContext context) {
-    Selvedge.extend(new CliExtension() {});
+    Selvedge.extend(new DevToolsCliExtension() {});
   }
 }

@@ -96,8 +96,9 @@ class DocumentationRulesTest {
   void recognizesCommitsAndTestClasses() {
     assertThat(find(COMMIT_HASH, "At `3f142ed9`, 1000000 pods defaced web-5d4f8c7b9-x2."))
         .containsExactly("3f142ed9");
-    assertThat(find(TEST_CLASS, "Test with `DemoIT` or ViewTest, under the MIT license."))
-        .containsExactly("DemoIT", "ViewTest");
+    assertThat(
+            find(TEST_CLASS, "Test with `DemoIT` or TrustedFabricViewTest, under the MIT license."))
+        .containsExactly("DemoIT", "TrustedFabricViewTest");
   }
 
   @Test

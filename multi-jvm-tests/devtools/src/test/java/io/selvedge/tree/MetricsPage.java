@@ -5,11 +5,11 @@ package io.selvedge.tree;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.NetworkPolicyRuleTable;
 import io.selvedge.node.metrics.MetricFamily;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Locale;
@@ -64,8 +64,8 @@ final class MetricsPage {
             values(PeerPath.State.values()),
             values(PeerPath.PathType.values()),
             firewallReasons(),
-            reasons(PolicyTable.DropReason.class),
-            reasons(RejectionReason.class));
+            reasons(NetworkPolicyRuleTable.DropReason.class),
+            reasons(GossipRejectionReason.class));
   }
 
   private static String families(String type) {
@@ -81,7 +81,7 @@ final class MetricsPage {
 
   private static String firewallReasons() throws IOException {
     return Pattern.compile("(?:// (.*)\\s+)?\"(\\w+)_dropped\"")
-        .matcher(source("FilterTableBuilder"))
+        .matcher(source("NftFilterTableBuilder"))
         .results()
         .map(counter -> item(counter.group(2), counter.group(1)))
         .collect(joining());

@@ -14,7 +14,7 @@ import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.setup.FirstConnectorSetup;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -225,7 +225,7 @@ class ChartIT {
         assertThat(setup.advance()).isNull();
       }
       assertThat(NodeIdentity.load(host.resolve("enrollment")).grant().roles())
-          .containsExactly(Role.CLOUD);
+          .containsExactly(NodeRole.CLOUD);
       assertThat(cluster.kubectl("get", "secrets", "--namespace=selvedge", "-o", "name"))
           .doesNotContain("authority");
       assertThat(permissions(cluster, "agent")).isEqualTo(permissions(cluster, "unknown"));

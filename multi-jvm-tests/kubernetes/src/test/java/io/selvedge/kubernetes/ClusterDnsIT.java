@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.lab.CoreDns;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
@@ -48,8 +48,8 @@ class ClusterDnsIT {
   private static final String DEFAULT_DOMAIN = "default.svc.cluster.local";
   private static final String UPSTREAM = "127.0.0.53";
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
-  private static final LabSession SESSION =
-      LabSession.of("names", new ProgressPrinter(System.out)).withKubernetes();
+  private static final LabLifecycleManager SESSION =
+      LabLifecycleManager.of("names", new ProgressPrinter(System.out)).withKubernetes();
 
   private static Lab lab;
 

@@ -7,14 +7,14 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
@@ -63,8 +63,8 @@ final class FakeNodes implements Operator.OperatorHostNode {
 
   void onIntent(IntentSourceReadResult declared) {
     if (declared instanceof IntentSourceReadResult.Snapshot whole
-        && IntentAssembler.assemble("test", whole, LastGoodObjects.EMPTY)
-            instanceof IntentResult.Loaded loaded) {
+        && IntentAssembler.assemble("test", whole, LastGoodManifestObjects.EMPTY)
+            instanceof IntentLoadResult.Loaded loaded) {
       wanted = loaded.intent();
     }
   }
@@ -157,7 +157,7 @@ final class FakeNodes implements Operator.OperatorHostNode {
         new TreeSet<>(),
         new RecordPublicKey(Bytes.of(new byte[32])),
         new IkeKey(Bytes.of(new byte[91])),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 

@@ -11,11 +11,11 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ControlLoopClock;
 import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.operator.OperatorObjectCache;
 import io.selvedge.kube.status.KubeStatusWriter;
@@ -268,14 +268,14 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
             access,
             new KubeStatusWriter.NodeHealthSource(
                 _ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
-            LoopClock.SYSTEM);
+            ControlLoopClock.SYSTEM);
     status.leader(true);
     var source =
         new KubernetesIntentSource(
             access,
             IntentObjectKind.withoutServices(),
             _ -> List.of(),
-            new AcceptedResourceVersionFile(
+            new ResourceVersionCheckpointFile(
                 Files.createTempDirectory(directory, "state").resolve("version")),
             1,
             objects.andThen(status));
@@ -283,7 +283,7 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
       nodes.onIntent(declared);
       if (declared instanceof IntentSourceReadResult.Snapshot whole) {
         status.updateIntent(
-            whole, IntentAssembler.assemble("kubernetes", whole, LastGoodObjects.EMPTY));
+            whole, IntentAssembler.assemble("kubernetes", whole, LastGoodManifestObjects.EMPTY));
       }
     });
     var operator = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());

@@ -13,7 +13,7 @@ import io.selvedge.imports.ImportFixture;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.imports.KubeImportWriter;
+import io.selvedge.kube.imports.KubeServiceImportWriter;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
 import java.io.IOException;
@@ -41,14 +41,14 @@ class GlobalServicesIT {
 
   private final ImportFixture fixture = new ImportFixture();
   private KubeApiConnectionConfig access;
-  private KubeImportWriter writer;
+  private KubeServiceImportWriter writer;
   private long millis;
 
   @BeforeEach
   void start() throws IOException {
     ChartDeployer.apply(KUBERNETES.get());
     access = ChartDeployer.cloudNodeAccess(KUBERNETES.get());
-    writer = new KubeImportWriter(access);
+    writer = new KubeServiceImportWriter(access);
   }
 
   @AfterEach
@@ -172,7 +172,7 @@ class GlobalServicesIT {
   private void assertRestartWritesNothing() throws IOException {
     long before = writes();
     writer.close();
-    writer = new KubeImportWriter(access);
+    writer = new KubeServiceImportWriter(access);
     writer.update(ImportFixture.TILL, fixture.till());
     writer.updateImport(ImportFixture.TILL, fixture.tillImport());
     writer.markComplete();

@@ -7,16 +7,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
-import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ControlLoopClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.testing.ObservedFabric;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -98,13 +98,13 @@ spec: { type: ClusterIP }
                   access,
                   new KubeStatusWriter.NodeHealthSource(
                       _ -> ApiResponse.ok(offline), Map::of, () -> 0),
-                  LoopClock.SYSTEM);
+                  ControlLoopClock.SYSTEM);
           var source =
               new KubernetesIntentSource(
                   access,
                   EnumSet.allOf(IntentObjectKind.class),
                   _ -> List.of(),
-                  new AcceptedResourceVersionFile(state.resolve("version")),
+                  new ResourceVersionCheckpointFile(state.resolve("version")),
                   1,
                   status)) {
         source.start(declared -> {

@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.intent.manifest.IntentSourceContract;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -135,15 +135,15 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
   }
 
   private IntentSource source(
-      KubeApiConnectionConfig access, Supplier<List<DeclaredObject>> stored) {
-    var version = new AcceptedResourceVersionFile(state.resolve("version"));
+      KubeApiConnectionConfig access, Supplier<List<DeclaredManifestObject>> stored) {
+    var version = new ResourceVersionCheckpointFile(state.resolve("version"));
     return new KubernetesIntentSource(
         access,
         EnumSet.allOf(IntentObjectKind.class),
         _ -> stored.get(),
         version,
         0.5,
-        ObjectListener.NONE);
+        KubernetesObjectListener.NONE);
   }
 
   @Override
@@ -298,11 +298,11 @@ class KubernetesIntentSourceIT extends IntentSourceContract {
         .containsExactly("NetworkPolicy default/lost", "NetworkPolicy default/deleted");
   }
 
-  private List<DeclaredObject> declaredAfterRestart(
-      List<DeclaredObject> stored, Predicate<IntentSourceReadResult.Snapshot> condition)
+  private List<DeclaredManifestObject> declaredAfterRestart(
+      List<DeclaredManifestObject> stored, Predicate<IntentSourceReadResult.Snapshot> condition)
       throws IOException {
     updates.clear();
-    Supplier<List<DeclaredObject>> onDisk =
+    Supplier<List<DeclaredManifestObject>> onDisk =
         () -> last() instanceof IntentSourceReadResult.Snapshot now ? now.declarations() : stored;
     try (var source = source(ChartDeployer.cloudNodeAccess(KUBERNETES.get()), onDisk)) {
       source.start(updates::add);

@@ -9,8 +9,8 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.status.FastForwardClock;
@@ -19,7 +19,7 @@ import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
@@ -96,9 +96,9 @@ class KubernetesStatusIT {
 
   private static final FabricHealth HEALTH =
       new ObservedFabric()
-          .add("node0", "node0", HealthInputs.Trait.CONNECTOR)
-          .add("node1", "node1", HealthInputs.Trait.EDGE, "node0")
-          .add("node2", "node2", HealthInputs.Trait.EDGE, "node0", "node1")
+          .add("node0", "node0", HealthModelInputs.Trait.CONNECTOR)
+          .add("node1", "node1", HealthModelInputs.Trait.EDGE, "node0")
+          .add("node2", "node2", HealthModelInputs.Trait.EDGE, "node0", "node1")
           .health()
           .with(List.of(), Map.of("line-1", List.of("node1", "node2")));
 
@@ -168,7 +168,7 @@ class KubernetesStatusIT {
             new MemberClusterConditions.Condition(
                 false, "AwaitingJoin", "the cluster has not joined"));
     status.updateClusterSet(new MemberClusterConditions(invited, invited));
-    var version = new AcceptedResourceVersionFile(state.resolve("version"));
+    var version = new ResourceVersionCheckpointFile(state.resolve("version"));
     source =
         new KubernetesIntentSource(
             access, EnumSet.allOf(IntentObjectKind.class), _ -> List.of(), version, 0.5, status);

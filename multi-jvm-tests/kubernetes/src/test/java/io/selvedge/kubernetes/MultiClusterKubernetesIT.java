@@ -9,7 +9,7 @@ import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.CloudPodServices;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
@@ -43,7 +43,8 @@ class MultiClusterKubernetesIT {
   private static final String STOCK = "stock.default.svc.global";
   private static final String IMPORTED = "web.default.svc.clusterset.local";
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-  private static final LabSession SESSION = LabSession.of("mck", PROGRESS).withKubernetes();
+  private static final LabLifecycleManager SESSION =
+      LabLifecycleManager.of("mck", PROGRESS).withKubernetes();
 
   @AfterEach
   void down() {

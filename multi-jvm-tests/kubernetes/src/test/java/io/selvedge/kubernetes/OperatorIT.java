@@ -11,8 +11,8 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.KubeWriteRequest;
@@ -96,7 +96,7 @@ class OperatorIT {
             access,
             IntentObjectKind.withoutServices(),
             _ -> List.of(),
-            new AcceptedResourceVersionFile(directory.resolve("version")),
+            new ResourceVersionCheckpointFile(directory.resolve("version")),
             1,
             objects)) {
       source.start(nodes::onIntent);

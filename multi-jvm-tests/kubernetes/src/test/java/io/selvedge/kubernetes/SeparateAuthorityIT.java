@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
@@ -33,7 +33,8 @@ class SeparateAuthorityIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(6);
 
   private final ProgressPrinter progress = new ProgressPrinter(System.out);
-  private final LabSession session = LabSession.of("separate", progress).withOperator();
+  private final LabLifecycleManager session =
+      LabLifecycleManager.of("separate", progress).withOperator();
 
   @AfterEach
   void down() {

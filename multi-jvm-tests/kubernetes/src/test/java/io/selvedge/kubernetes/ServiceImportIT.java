@@ -10,16 +10,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.imports.ImportFixture;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.imports.KubeImportWriter;
+import io.selvedge.kube.imports.KubeServiceImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.Intent;
@@ -59,9 +59,9 @@ class ServiceImportIT {
 
   @TempDir Path state;
   private final ImportFixture fixture = new ImportFixture();
-  private final AtomicReference<IntentResult.@Nullable Loaded> loaded = new AtomicReference<>();
+  private final AtomicReference<IntentLoadResult.@Nullable Loaded> loaded = new AtomicReference<>();
   private KubeApiConnectionConfig access;
-  private KubeImportWriter writer;
+  private KubeServiceImportWriter writer;
   private ServiceExportStatusWriter exports;
   private KubernetesIntentSource source;
   private SortedMap<String, Intent.ServiceIntent> services = new TreeMap<>();
@@ -73,14 +73,14 @@ class ServiceImportIT {
     KUBERNETES.get().apply(SampleManifests.fabricOf(1));
     KUBERNETES.get().apply("{ apiVersion: v1, kind: Namespace, metadata: { name: shop } }");
     access = ChartDeployer.cloudNodeAccess(KUBERNETES.get());
-    writer = new KubeImportWriter(access);
+    writer = new KubeServiceImportWriter(access);
     exports = new ServiceExportStatusWriter(access);
     source =
         new KubernetesIntentSource(
             access,
             EnumSet.allOf(IntentObjectKind.class),
             _ -> List.of(),
-            new AcceptedResourceVersionFile(state.resolve("version")),
+            new ResourceVersionCheckpointFile(state.resolve("version")),
             0.5,
             exports);
   }
@@ -90,7 +90,7 @@ class ServiceImportIT {
     source.start(declared -> {
       try {
         if (declared instanceof IntentSourceReadResult.Snapshot whole
-            && builder.update("kubernetes", whole) instanceof IntentResult.Loaded result) {
+            && builder.update("kubernetes", whole) instanceof IntentLoadResult.Loaded result) {
           loaded.set(result);
         }
       } catch (IOException failed) {

@@ -9,7 +9,7 @@ import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.CloudPodServices;
 import io.selvedge.lab.DigResult;
 import io.selvedge.lab.Lab;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.lab.ServiceConnectionTester;
@@ -40,7 +40,8 @@ class SingleNodeMemberIT {
   private static final String MACHINE = "till";
   private static final String NEW_PUBLIC_ADDRESS = "198.18.0.7";
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
-  private static final LabSession SESSION = LabSession.of("single", PROGRESS).withKubernetes();
+  private static final LabLifecycleManager SESSION =
+      LabLifecycleManager.of("single", PROGRESS).withKubernetes();
 
   @AfterEach
   void down() {

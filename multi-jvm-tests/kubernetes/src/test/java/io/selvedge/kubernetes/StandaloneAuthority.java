@@ -7,25 +7,25 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.NodeGrantWaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordSlot;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,9 +46,9 @@ import java.util.function.BinaryOperator;
  * Records are stored in a map instead of being replicated by a node agent.
  */
 final class StandaloneAuthority implements AutoCloseable {
-  private final Map<RecordSlot, SignedRecord> storedRecords = new ConcurrentHashMap<>();
+  private final Map<RecordSlotKey, SignedRecord> storedRecords = new ConcurrentHashMap<>();
   private final NodeIdentity identity;
-  private final NodeAuthority authority;
+  private final EmbeddedAuthority authority;
   private final AkkaClusterManager akkaCluster;
   private final InvitationIssuer invitationIssuer;
 
@@ -71,11 +71,11 @@ final class StandaloneAuthority implements AutoCloseable {
     identity = NodeIdentity.load(settings.enrollment());
     publish(identity.records());
     authority =
-        NodeAuthority.Provider.find()
+        EmbeddedAuthority.Provider.find()
             .orElseThrow()
             .open(
                 settings,
-                new NodeAuthority.AuthorityDependencies(
+                new EmbeddedAuthority.AuthorityDependencies(
                     identity,
                     this::view,
                     () -> null,
@@ -96,15 +96,15 @@ final class StandaloneAuthority implements AutoCloseable {
             settings.clusterPort(),
             true,
             TlsStores.in(settings.enrollment()),
-            new TlsPeerCheck((_, _) -> true));
+            new TlsPeerAuthorizer((_, _) -> true));
     akkaCluster =
         AkkaClusterManager.start(
             clusterSettings, AkkaClusterTimings.defaults(), authority.component());
 
     akkaCluster.update(List.of(address));
-    GrantAwaiter grantIssuer =
+    NodeGrantWaiter grantIssuer =
         (_, decided) ->
-            new GrantAwaiter.PublishedRecords(
+            new NodeGrantWaiter.PublishedRecords(
                 await()
                     .atMost(Duration.ofMinutes(1))
                     .until(() -> List.copyOf(storedRecords.values()), decided),
@@ -126,7 +126,7 @@ final class StandaloneAuthority implements AutoCloseable {
             random);
     AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
     var offline =
-        new OfflineGrantAwaiter(JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
+        new OfflineNodeGrantIssuer(JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
     new NodeEnrollment(state, directory.resolve("intent"), offline)
         .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));
     return state;
@@ -137,8 +137,8 @@ final class StandaloneAuthority implements AutoCloseable {
     return invitationIssuer;
   }
 
-  View view() {
-    return View.of(
+  TrustedFabricView view() {
+    return TrustedFabricView.of(
         storedRecords.values().stream().flatMap(record -> record.decode().stream()).toList(),
         identity.root());
   }

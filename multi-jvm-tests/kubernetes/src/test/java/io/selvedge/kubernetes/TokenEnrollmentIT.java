@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ImpostorClient;
-import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
-import io.selvedge.join.ServiceAccountTokenJoin;
+import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;
@@ -159,7 +159,7 @@ class TokenEnrollmentIT {
     join(tokenOf("node4"), "stolen");
     issuer.enrollment().revoke("node4");
     assertRejected(tokenOf("node4"), "node4 was revoked");
-    new InvitationJoin(
+    new InvitationJoinProcedure(
             issuer.invite("node4", Duration.ofHours(1), Instant.now()), directory.resolve("spare"))
         .join();
     assertRejected(tokenOf("node4"), "node4 was revoked");
@@ -206,7 +206,7 @@ class TokenEnrollmentIT {
 
   private static NodeGrant join(String token, String host) throws IOException {
     var file = Files.writeString(directory.resolve(host + ".token"), token);
-    return new ServiceAccountTokenJoin(
+    return new ServiceAccountJoinProcedure(
             JoinServerInfo.parse(cloud.invitationIssuer().endpoint().text()),
             file,
             directory.resolve(host))

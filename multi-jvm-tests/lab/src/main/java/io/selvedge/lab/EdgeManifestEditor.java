@@ -7,10 +7,10 @@ import io.selvedge.apply.ManifestInputReader;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.YamlText;
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObject.OfCommunity;
-import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.DeclaredManifestObject.OfCommunity;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestChange;
@@ -44,7 +44,7 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
   static EdgeManifestEditor of(LocalAuthorityPaths location) {
     var current = ProposedManifestChange.of(location, ManifestChange.NONE);
     if (current.before() instanceof DirectorySnapshot.Complete files
-        && current.current() instanceof IntentResult.Loaded(var intent, _, _)) {
+        && current.current() instanceof IntentLoadResult.Loaded(var intent, _, _)) {
       return new EdgeManifestEditor(files, intent);
     }
     throw new LabException(
@@ -187,13 +187,14 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
    *
    * @param edit returns the new declaration, or null to remove the declaration
    */
-  private ManifestChange edited(Function<DeclaredObject, @Nullable DeclaredObject> edit) {
+  private ManifestChange edited(
+      Function<DeclaredManifestObject, @Nullable DeclaredManifestObject> edit) {
     var put = new TreeMap<String, byte[]>();
     var removed = new TreeSet<String>();
     for (var file : files.files().keySet()) {
       var text = ManifestInputReader.text(files, file);
       var read = ManifestReader.read(file, text);
-      var desired = new ArrayList<DeclaredObject>();
+      var desired = new ArrayList<DeclaredManifestObject>();
       for (var declared : read.declarations()) {
         var updated = edit.apply(declared);
         if (updated != null) {
@@ -227,8 +228,8 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
    */
   private static String edited(
       String text,
-      List<DeclaredObject> declared,
-      Function<DeclaredObject, @Nullable DeclaredObject> edit) {
+      List<DeclaredManifestObject> declared,
+      Function<DeclaredManifestObject, @Nullable DeclaredManifestObject> edit) {
     var after = text;
     for (var before : declared.reversed()) {
       var updated = edit.apply(before);
@@ -267,11 +268,11 @@ record EdgeManifestEditor(DirectorySnapshot.Complete files, Intent intent) {
     return list.text();
   }
 
-  private static List<Object> contents(List<DeclaredObject> declarations) {
+  private static List<Object> contents(List<DeclaredManifestObject> declarations) {
     return declarations.stream().<Object>map(each -> List.of(each.key(), each.content())).toList();
   }
 
-  private static byte[] text(List<? extends DeclaredObject> declarations) {
+  private static byte[] text(List<? extends DeclaredManifestObject> declarations) {
     return declarations.stream()
         .map(each -> "---\n" + YamlText.of(each.manifest().fields()))
         .collect(Collectors.joining())

@@ -3,10 +3,10 @@
 package io.selvedge.lab;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.HashSet;
@@ -64,7 +64,7 @@ record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
   private Map<String, Member> members(Cni cni) {
     var addresses = new TreeMap<Cidr, String>();
     for (var node : intent.nodes().values()) {
-      if (!node.roles().contains(Role.EDGE)) {
+      if (!node.roles().contains(NodeRole.EDGE)) {
         addresses.put(node.podCidrs().first(), node.name());
       }
     }

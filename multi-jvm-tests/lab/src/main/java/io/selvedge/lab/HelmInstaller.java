@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.json.Json;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.Intent;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,7 +88,7 @@ public final class HelmInstaller {
       if (status != null) {
         fabric =
             fabric.with(
-                new LabFabric.Member(
+                new LabFabricDescription.Member(
                     member.name(),
                     member.roles(),
                     member.site(),
@@ -162,7 +162,7 @@ public final class HelmInstaller {
       values.put("edgeCIDRMaskSize" + family, pool.maskSize());
     }
     var cloud = fabric.cloud();
-    if (cloud != null && cloud.cni() != CloudNetwork.Cni.SELVEDGE) {
+    if (cloud != null && cloud.cni() != CloudPodNetworkSettings.Cni.SELVEDGE) {
       values.put("cniType", cloud.cni().name().toLowerCase(Locale.ROOT));
     }
     return values;

@@ -23,7 +23,7 @@ public final class JvmCommand {
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "--sun-misc-unsafe-memory-access=allow"));
-    var dist = NodeProcess.dist();
+    var dist = LabNodeProcess.dist();
     if (dist != null && Files.exists(dist.resolve("selvedge.jar"))) {
       if (Files.exists(dist.resolve("cli.jsa"))) {
         command.add("-XX:SharedArchiveFile=" + dist + "/cli.jsa");

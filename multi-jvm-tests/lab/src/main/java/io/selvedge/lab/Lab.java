@@ -32,9 +32,9 @@ public final class Lab {
 
   private final LabPaths paths;
   private final LabTopology topology;
-  private final LabFabric fabric;
+  private final LabFabricDescription fabric;
 
-  Lab(LabPaths paths, LabTopology topology, LabFabric fabric) {
+  Lab(LabPaths paths, LabTopology topology, LabFabricDescription fabric) {
     this.paths = paths;
     this.topology = topology;
     this.fabric = fabric;
@@ -52,7 +52,7 @@ public final class Lab {
    *
    * @throws LabException if the lab is not running; the message lists the labs that are
    */
-  static LabFabric fabric(LabPaths paths) {
+  static LabFabricDescription fabric(LabPaths paths) {
     if (!Files.exists(paths.fabric())) {
       var others = paths.otherLabs();
       throw new LabException(
@@ -64,7 +64,7 @@ public final class Lab {
                       ? "start one with 'selvedge lab up -f examples/demo'"
                       : "use --lab to select a running lab: " + String.join(", ", others)));
     }
-    return LabFabric.read(paths.fabric());
+    return LabFabricDescription.read(paths.fabric());
   }
 
   public String name() {
@@ -93,7 +93,7 @@ public final class Lab {
     return topology;
   }
 
-  public LabFabric fabric() {
+  public LabFabricDescription fabric() {
     return fabric;
   }
 
@@ -200,8 +200,8 @@ public final class Lab {
     return new KubeletFaults(paths, this, node);
   }
 
-  public LabLinks links() {
-    return new LabLinks(paths, topology);
+  public LabLinkShaping links() {
+    return new LabLinkShaping(paths, topology);
   }
 
   /** Returns the fault injector that restarts the lab's pods and reboots its hosts. */
@@ -255,8 +255,8 @@ public final class Lab {
     return awaitStatus(node, STATUS_TIMEOUT);
   }
 
-  public NodeProcess process(String node) {
-    return new NodeProcess(paths, host(node).name());
+  public LabNodeProcess process(String node) {
+    return new LabNodeProcess(paths, host(node).name());
   }
 
   LabTopology.Node host(String name) {

@@ -74,7 +74,7 @@ final class LabBuilder {
    * Builds the lab up to and including starting the nodes. Does not create pods or wait for the
    * nodes to become healthy.
    */
-  Lab build(LabSession.InitialCuts initialCuts, Consumer<Lab> beforeInstall) {
+  Lab build(LabLifecycleManager.InitialCuts initialCuts, Consumer<Lab> beforeInstall) {
     var lab = enroll();
     var cuts = new TreeSet<>(initialCuts.of(topology, lab.fabric()));
     createNetwork(paths, topology, lab.counters(), progress);

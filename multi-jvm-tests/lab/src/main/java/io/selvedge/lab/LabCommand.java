@@ -3,8 +3,8 @@
 package io.selvedge.lab;
 
 import io.selvedge.apply.ManifestRollout;
+import io.selvedge.apply.ManifestRolloutObserver;
 import io.selvedge.apply.ProposedManifestChange;
-import io.selvedge.apply.RolloutObserver;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DurationArgument;
@@ -51,11 +51,11 @@ public final class LabCommand extends CommandGroup {
       names = "--lab",
       scope = ScopeType.INHERIT,
       paramLabel = "NAME",
-      defaultValue = "${env:SELVEDGE_LAB:-" + LabSession.DEFAULT + "}",
+      defaultValue = "${env:SELVEDGE_LAB:-" + LabLifecycleManager.DEFAULT + "}",
       description =
           "Name of the lab, or LAB-CLUSTER for one of its clusters. Several labs can"
               + " run at the same time (default: SELVEDGE_LAB, or lab).")
-  private String name = LabSession.DEFAULT;
+  private String name = LabLifecycleManager.DEFAULT;
 
   @Command(
       description = "Create a lab from manifests and one Lab document, and start its nodes.",
@@ -114,7 +114,7 @@ public final class LabCommand extends CommandGroup {
                   "Time to wait for all nodes to become healthy" + " (default: ${DEFAULT-VALUE}).")
           Duration timeout) {
     var progress = new ProgressPrinter(System.out);
-    var session = LabSession.of(name, progress);
+    var session = LabLifecycleManager.of(name, progress);
     if (kubelet) {
       session.withKubelets();
     } else if (kubernetes && noOperator) {
@@ -132,7 +132,7 @@ public final class LabCommand extends CommandGroup {
           "--no-join needs a lab with several clusters, such as examples/multi-cluster,"
               + " but %s describes one cluster".formatted(path));
     }
-    try (var _ = new InterruptGuard()) {
+    try (var _ = new CtrlCCleanupHook()) {
       var lab = session.up(path, (_, _) -> List.of(), timeout);
       boolean healthy = awaitHealthy(lab, session, timeout, whenHealthy);
       session.release();
@@ -144,7 +144,7 @@ public final class LabCommand extends CommandGroup {
                     + " 'selvedge doctor' for details.")
                 .formatted(LabBuilder.unhealthyNodeLogs(lab), timeout.toSeconds()));
       }
-      LabConsole.printLink(name, spec.commandLine().getOut());
+      LabWebConsoleForwarder.printLink(name, spec.commandLine().getOut());
       return printSummary(
           "the lab is ready: all pods that are allowed to communicate can" + " reach each other",
           "to ping from a pod: selvedge lab exec POD -- ping ADDRESS",
@@ -155,13 +155,13 @@ public final class LabCommand extends CommandGroup {
   }
 
   private int upClusters(
-      LabSession session,
+      LabLifecycleManager session,
       Path path,
       boolean join,
       Duration timeout,
       ProgressPrinter progress,
       Consumer<Lab> whenHealthy) {
-    try (var _ = new InterruptGuard()) {
+    try (var _ = new CtrlCCleanupHook()) {
       var lab = session.upClusters(path, timeout);
       try {
         lab.awaitHealthy(timeout);
@@ -187,7 +187,7 @@ public final class LabCommand extends CommandGroup {
       }
       session.release();
       progress.printRaw(lab.table());
-      LabConsole.printLink(name, spec.commandLine().getOut());
+      LabWebConsoleForwarder.printLink(name, spec.commandLine().getOut());
       return printSummary(
           join
               ? "the lab is ready: the members have joined, and the pods of each"
@@ -215,7 +215,7 @@ public final class LabCommand extends CommandGroup {
 
   /** Waits until all nodes are healthy, and removes the lab if the wait is interrupted. */
   private static boolean awaitHealthy(
-      Lab lab, LabSession session, Duration timeout, Consumer<Lab> whenHealthy) {
+      Lab lab, LabLifecycleManager session, Duration timeout, Consumer<Lab> whenHealthy) {
     boolean waited = false;
     try {
       boolean healthy = lab.awaitHealthy(timeout);
@@ -344,7 +344,7 @@ public final class LabCommand extends CommandGroup {
     var change = ProposedManifestChange.of(location, path, delete);
     var outcome =
         new ManifestRollout(
-                RolloutObserver.on(location.socket()), timeout, spec.commandLine().getErr())
+                ManifestRolloutObserver.on(location.socket()), timeout, spec.commandLine().getErr())
             .apply(change);
     var next = new ArrayList<>(change.edits());
     next.addAll(change.notes());
@@ -489,7 +489,7 @@ public final class LabCommand extends CommandGroup {
       description = "Stop all processes of the lab and delete its network namespaces and files.",
       footer = "  selvedge lab down")
   int down() {
-    if (LabSession.isOwned(paths())) {
+    if (LabLifecycleManager.isOwned(paths())) {
       throw new LabException(
           "another process is still building this lab or running the demo in it;"
               + " stop that process first (Ctrl-C)");

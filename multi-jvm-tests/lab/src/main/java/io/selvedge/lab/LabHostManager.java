@@ -4,11 +4,11 @@ package io.selvedge.lab;
 
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ManifestRollout;
+import io.selvedge.apply.ManifestRolloutObserver;
 import io.selvedge.apply.ProposedManifestChange;
-import io.selvedge.apply.RolloutObserver;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OnlineGrantAwaiter;
+import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -50,7 +50,7 @@ final class LabHostManager {
         EdgeManifestEditor.of(location)
             .addEdge(name, site, usesNat ? List.of() : List.of(node.address()), communities));
     var member =
-        new LabFabric.Member(
+        new LabFabricDescription.Member(
             name, List.of("edge"), site, "", EdgeManifestEditor.of(location).communitiesOf(name));
     // Write the fabric file before the topology file; remove() uses the opposite order. A
     // concurrent reader then finds every node of the topology in the fabric file too.
@@ -63,14 +63,14 @@ final class LabHostManager {
     progress.print(new LabHostJoiner(paths, lab.fabric().authority(), name).join());
 
     LabNodeConfigWriter.write(paths, name, LabNodeConfigWriter.IntentMode.NONE);
-    new NodeProcess(paths, name).start();
+    new LabNodeProcess(paths, name).start();
     new LabPods(paths).createOn(name, topology, timeout);
     progress.print("started %s and its pod".formatted(name));
     var updatedLab = lab.reload();
     var status = updatedLab.awaitStatus(name, timeout);
     lab.fabric()
         .with(
-            new LabFabric.Member(
+            new LabFabricDescription.Member(
                 name, status.roles(), status.site(), status.fabricAddress(), member.communities()))
         .write(paths.fabric());
     if (!Await.until(timeout, () -> unhealthyPaths(updatedLab, name).isEmpty())) {
@@ -130,7 +130,7 @@ final class LabHostManager {
     new NodeEnrollment(
             new AuthorityDirectory(paths.authority(authority)),
             paths.intent(),
-            new OnlineGrantAwaiter(paths.data(authority), REVOKE_TIMEOUT))
+            new OnlineNodeGrantWaiter(paths.data(authority), REVOKE_TIMEOUT))
         .revoke(name);
     lab.topology().podsOf(name).forEach(pod -> new LabPodManifests(paths).delete(lab, pod));
     change(EdgeManifestEditor.of(location).removeNode(name));
@@ -145,7 +145,7 @@ final class LabHostManager {
    */
   private void change(ManifestChange change) throws IOException, InterruptedException {
     new ManifestRollout(
-            RolloutObserver.on(location.socket()),
+            ManifestRolloutObserver.on(location.socket()),
             Duration.ZERO,
             new PrintWriter(Writer.nullWriter()))
         .apply(ProposedManifestChange.of(location, change));

@@ -6,7 +6,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.ControlPlaneFiles;
@@ -63,7 +63,7 @@ final class LabKubernetes {
    *
    * @throws LabException if the lab was created without Kubernetes
    */
-  static LabKubernetes of(LabPaths paths, LabFabric fabric) {
+  static LabKubernetes of(LabPaths paths, LabFabricDescription fabric) {
     if (Files.notExists(paths.kubernetes())) {
       throw new LabException(
           ExitCode.NOT_FOUND,
@@ -160,7 +160,7 @@ final class LabKubernetes {
         new NodeEnrollment(
             new AuthorityDirectory(paths.authority(authority)),
             paths.intent(),
-            new OfflineGrantAwaiter(paths.journal(authority), new TreeSet<>()));
+            new OfflineNodeGrantIssuer(paths.journal(authority), new TreeSet<>()));
     var key = NodeIdentity.load(paths.enrollment(authority)).grant().ikeKey();
     for (var connector : connectors) {
       var _ = enrollment.revoke(connector);
@@ -327,7 +327,7 @@ final class LabKubernetes {
   }
 
   static Path checkout() {
-    var dist = NodeProcess.dist();
+    var dist = LabNodeProcess.dist();
     return dist == null ? Path.of("../..") : dist.resolve("../..");
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LabStatus(
     String lab,
-    LabFabric fabric,
+    LabFabricDescription fabric,
     Map<String, @Nullable NodeStatusReply> nodes,
     SortedMap<String, String> pods,
     SortedSet<NetworkPartition> cuts,

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import io.selvedge.driver.netlink.FileDescriptorPoller;
 import io.selvedge.driver.netlink.Libc;
-import io.selvedge.driver.netlink.Poller;
 import io.selvedge.model.Bytes;
 import io.selvedge.sim.link.LinkProfile;
-import io.selvedge.sim.link.LinkQueue;
+import io.selvedge.sim.link.ShapedLinkPacketQueue;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -40,11 +40,11 @@ public final class LinkShaper {
     int tap = open(arguments[0], memory);
     var buffer = Libc.bytes(memory);
     var file = Path.of(arguments[1]);
-    var link = new LinkQueue(arguments[1].hashCode(), System.nanoTime());
+    var link = new ShapedLinkPacketQueue(arguments[1].hashCode(), System.nanoTime());
     var profile = LinkProfile.parse(Files.readString(file));
     double readAt = now();
     Queue<Frame> frames = new ArrayDeque<>();
-    try (var poller = new Poller()) {
+    try (var poller = new FileDescriptorPoller()) {
       while (true) {
         while (!frames.isEmpty() && frames.element().due() <= now()) {
           var bytes = frames.remove().bytes().toArray();
@@ -53,7 +53,7 @@ public final class LinkShaper {
         }
         int wait =
             frames.isEmpty()
-                ? Poller.FOREVER
+                ? FileDescriptorPoller.FOREVER
                 : (int) Math.max(0, Math.ceil(frames.element().due() - now()));
         if (!poller.await(wait, tap)[0]) {
           continue;
@@ -67,7 +67,7 @@ public final class LinkShaper {
           readAt = now();
         }
         double due = link.send(profile, length, now());
-        if (due != LinkQueue.LOST) {
+        if (due != ShapedLinkPacketQueue.LOST) {
           var bytes = new byte[length];
           buffer.get(0, bytes);
           frames.add(new Frame(due, Bytes.of(bytes)));

@@ -3,13 +3,13 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.authority.clusterset.PrefixTranslationRanges;
+import io.selvedge.authority.clusterset.CidrTranslationPools;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.manifest.ManifestException;
 import io.selvedge.intent.manifest.UnvalidatedManifestObject;
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -94,7 +94,7 @@ public final class MultiClusterLab {
     var cidrs = new TreeSet<>(List.of(ClusterSetAdmission.CONTROL_RANGE));
     clusters.values().forEach(cluster -> cidrs.addAll(cluster.fabric().protectedCidrs()));
     var topology = topology();
-    var assigned = PrefixTranslationRanges.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
+    var assigned = CidrTranslationPools.DEFAULT.getFirst().block(ASSIGNED_POOL_LENGTH, 0);
     if (topology.sites().stream().noneMatch(site -> site.subnet().overlaps(assigned))) {
       cidrs.add(assigned);
     }
@@ -110,11 +110,11 @@ public final class MultiClusterLab {
     return translation(from).toLocal(translation(to).toExposed(address)).toString();
   }
 
-  private AddressTranslation translation(String cluster) {
+  private ClusterCidrTranslation translation(String cluster) {
     var store = ClusterSetStore.in(host().paths().authority(host().fabric().authority()));
     try {
       var member = store.read().state().members().get(cluster);
-      return member == null ? AddressTranslation.NONE : member.ranges().translation();
+      return member == null ? ClusterCidrTranslation.NONE : member.ranges().translation();
     } catch (IOException failed) {
       throw new LabException("failed to read " + store.directory(), failed);
     }

@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.charset.StandardCharsets;
@@ -17,10 +17,10 @@ import java.time.Duration;
 public final class NodeStatusClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  private final LineClient node;
+  private final LineProtocolClient node;
 
   public NodeStatusClient(Path socket) {
-    this.node = new LineClient(socket, TIMEOUT);
+    this.node = new LineProtocolClient(socket, TIMEOUT);
   }
 
   /**

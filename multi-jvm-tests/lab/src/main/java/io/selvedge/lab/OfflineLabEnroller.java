@@ -4,15 +4,15 @@ package io.selvedge.lab;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Role;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class OfflineLabEnroller {
    *
    * @throws LabException if the manifests are invalid
    */
-  static LabFabric enroll(LabPaths paths, LabTopology topology) {
+  static LabFabricDescription enroll(LabPaths paths, LabTopology topology) {
     var intent = intent(paths);
     var authorityNode = authorityNode(intent);
     var random = new SecureRandom();
@@ -50,7 +50,8 @@ final class OfflineLabEnroller {
       var authority =
           AuthorityDirectory.create(
               paths.authority(authorityNode), root.signer(), intent.fabric().cluster(), random);
-      var grantIssuer = new OfflineGrantAwaiter(paths.journal(authorityNode), underlay(topology));
+      var grantIssuer =
+          new OfflineNodeGrantIssuer(paths.journal(authorityNode), underlay(topology));
       var enrolled = new NodeEnrollment(authority, paths.intent(), grantIssuer).enroll(directories);
       if (!enrolled.problems().isEmpty()) {
         throw toException(enrolled.problems());
@@ -63,9 +64,9 @@ final class OfflineLabEnroller {
 
   static Intent intent(LabPaths paths) {
     return switch (new ManifestDirectoryReader(paths.intent()).read()) {
-      case IntentResult.Loaded(var intent, _, _) -> intent;
-      case IntentResult.Rejected(var errors) -> throw toException(errors);
-      case IntentResult.Unreadable(var reason) -> throw new LabException(reason);
+      case IntentLoadResult.Loaded(var intent, _, _) -> intent;
+      case IntentLoadResult.Rejected(var errors) -> throw toException(errors);
+      case IntentLoadResult.Unreadable(var reason) -> throw new LabException(reason);
     };
   }
 
@@ -80,7 +81,9 @@ final class OfflineLabEnroller {
    */
   private static String authorityNode(Intent intent) {
     var cloud =
-        intent.nodes().values().stream().filter(node -> node.roles().contains(Role.CLOUD)).toList();
+        intent.nodes().values().stream()
+            .filter(node -> node.roles().contains(NodeRole.CLOUD))
+            .toList();
     return cloud.stream()
         .filter(node -> intent.fabric().connectors().containsKey(node.name()))
         .findFirst()
@@ -99,25 +102,25 @@ final class OfflineLabEnroller {
     return routes;
   }
 
-  private static LabFabric fabric(
+  private static LabFabricDescription fabric(
       String authorityNode, Intent intent, NodeEnrollment.EnrollmentResult enrolled) {
-    var members = new TreeMap<String, LabFabric.Member>();
+    var members = new TreeMap<String, LabFabricDescription.Member>();
     for (var grant : enrolled.grants()) {
       members.put(grant.name(), member(intent, grant));
     }
-    return new LabFabric(authorityNode, protectedCidrs(enrolled.published()), members);
+    return new LabFabricDescription(authorityNode, protectedCidrs(enrolled.published()), members);
   }
 
-  private static LabFabric.Member member(Intent intent, NodeGrant grant) {
+  private static LabFabricDescription.Member member(Intent intent, NodeGrant grant) {
     var name = intent.fabric().cluster() + "." + grant.name();
     var communities =
         intent.communities().values().stream()
             .filter(one -> one.members().contains(name))
             .map(Intent.CommunityIntent::name)
             .toList();
-    return new LabFabric.Member(
+    return new LabFabricDescription.Member(
         grant.name(),
-        grant.roles().stream().map(Role::toString).toList(),
+        grant.roles().stream().map(NodeRole::toString).toList(),
         grant.site(),
         grant.fabricAddress().toString(),
         communities);

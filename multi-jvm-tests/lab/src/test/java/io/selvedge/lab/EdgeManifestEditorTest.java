@@ -5,13 +5,13 @@ package io.selvedge.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ class EdgeManifestEditorTest {
     manifests().addEdge("edge5", "plant-a", List.of(), communities).applyTo(directory);
 
     var edge5 = node("edge5");
-    assertThat(edge5.roles()).containsExactly(Role.EDGE);
+    assertThat(edge5.roles()).containsExactly(NodeRole.EDGE);
     assertThat(edge5.site()).isEqualTo("plant-a");
     assertThat(edge5.podCidrs()).containsExactly(Cidr.parse("10.244.5.0/24"));
     assertThat(manifests().communitiesOf("edge5")).containsExactly("line-1", "line-2");
@@ -128,7 +128,7 @@ class EdgeManifestEditorTest {
 
   private Intent intent() {
     var reading = new ManifestDirectoryReader(directory).read();
-    assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
-    return ((IntentResult.Loaded) reading).intent();
+    assertThat(reading).isInstanceOf(IntentLoadResult.Loaded.class);
+    return ((IntentLoadResult.Loaded) reading).intent();
   }
 }

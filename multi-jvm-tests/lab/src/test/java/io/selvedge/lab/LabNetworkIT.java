@@ -30,7 +30,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class LabNetworkIT {
   private static final LabPaths PATHS = new LabPaths("labnetit");
   private static final LabNetwork NETWORK = new LabNetwork(PATHS, LabFixtures.demo());
-  private static final LabLinks LINKS = new LabLinks(PATHS, LabFixtures.demo());
+  private static final LabLinkShaping LINKS = new LabLinkShaping(PATHS, LabFixtures.demo());
   private static final ClearTextCounters COUNTERS =
       new ClearTextCounters(PATHS, LabFixtures.demo(), LabFixtures.protectedCidrs());
 

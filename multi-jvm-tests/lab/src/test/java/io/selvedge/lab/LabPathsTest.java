@@ -46,7 +46,8 @@ class LabPathsTest {
   private LabPaths up(String name) throws IOException {
     var lab = new LabPaths(base, name);
     Files.createDirectories(lab.root());
-    new LabFabric("cloud1", LabFixtures.protectedCidrs(), new TreeMap<>()).write(lab.fabric());
+    new LabFabricDescription("cloud1", LabFixtures.protectedCidrs(), new TreeMap<>())
+        .write(lab.fabric());
     return lab;
   }
 }

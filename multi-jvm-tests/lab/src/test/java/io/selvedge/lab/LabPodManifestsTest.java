@@ -30,7 +30,10 @@ class LabPodManifestsTest {
     example.copyInto(paths.intent(), List.of(example.labFile()));
     LabManifests.read(EXAMPLE.resolve("policies")).copyInto(paths.intent(), List.of());
     var lab =
-        new Lab(paths, example.topology(), new LabFabric("cloud1", List.of(), new TreeMap<>()));
+        new Lab(
+            paths,
+            example.topology(),
+            new LabFabricDescription("cloud1", List.of(), new TreeMap<>()));
     var manifests = new LabPodManifests(paths);
     var db = lab.topology().pod("db");
 

@@ -31,10 +31,13 @@ class StatusSchemaTest {
   @Test
   void labStatusWithStoppedNodeMatchesSchema() throws IOException {
     var member =
-        new LabFabric.Member("edge9", List.of("edge"), "plant-a", "100.71.0.19", List.of());
-    var known = new LabFabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
+        new LabFabricDescription.Member(
+            "edge9", List.of("edge"), "plant-a", "100.71.0.19", List.of());
+    var known =
+        new LabFabricDescription.Member(
+            "edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
     var fabric =
-        new LabFabric(
+        new LabFabricDescription(
             "cloud1",
             LabFixtures.protectedCidrs(),
             new TreeMap<>(Map.of("edge9", member, "edge1", known)));
@@ -67,9 +70,10 @@ class StatusSchemaTest {
   @Test
   void omitsRejectionsWhenLabIsHealthy() throws IOException {
     var member =
-        new LabFabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
+        new LabFabricDescription.Member(
+            "edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
     var fabric =
-        new LabFabric(
+        new LabFabricDescription(
             "cloud1", LabFixtures.protectedCidrs(), new TreeMap<>(Map.of("edge1", member)));
     var healthy = NODE.replace("\"health\": \"degraded\"", "\"health\": \"healthy\"");
     var nodes = new LinkedHashMap<String, @Nullable NodeStatusReply>();

@@ -3,10 +3,10 @@
 package io.selvedge.sim;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.sim.scenario.ClusterSetGenerator;
+import io.selvedge.sim.scenario.ClusterSetScenarioGenerator;
 import io.selvedge.sim.scenario.NetworkPolicyGenerator;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,7 +124,7 @@ public final class ChaosCommand implements Callable<Integer> {
     return ExitCode.FAILED.code();
   }
 
-  private LongFunction<Scenario> generator() {
+  private LongFunction<SimulationScenario> generator() {
     if (clusterSet && networkPolicy) {
       throw new ParameterException(
           spec.commandLine(),
@@ -133,7 +133,7 @@ public final class ChaosCommand implements Callable<Integer> {
     if (networkPolicy) {
       return NetworkPolicyGenerator::scenario;
     }
-    return clusterSet ? ClusterSetGenerator::scenario : ScenarioGenerator::scenario;
+    return clusterSet ? ClusterSetScenarioGenerator::scenario : ScenarioGenerator::scenario;
   }
 
   private void report(SimulationResult.Failed failed) throws IOException {

@@ -3,8 +3,8 @@
 package io.selvedge.sim;
 
 import io.selvedge.sim.scale.Quantiles;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ public final class MultiSeedSimulation {
   private static final int THREADS = 2;
   private static final long PROGRESS_NANOS = 5_000_000_000L;
 
-  private final LongFunction<Scenario> scenarios;
+  private final LongFunction<SimulationScenario> scenarios;
   private final long to;
   private final long first;
   private final AtomicLong next;
@@ -51,7 +51,7 @@ public final class MultiSeedSimulation {
 
   /** Creates a sweep that generates its scenarios with the given function. */
   public MultiSeedSimulation(
-      LongFunction<Scenario> scenarios,
+      LongFunction<SimulationScenario> scenarios,
       long from,
       long to,
       Consumer<String> progress,

@@ -3,8 +3,8 @@
 package io.selvedge.sim;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ public final class ScenarioShrinker {
    * Runs a candidate scenario and adopts it if it violates the same invariant. Returns whether it
    * was adopted.
    */
-  private boolean tryCandidate(@Nullable Scenario scenario) {
+  private boolean tryCandidate(@Nullable SimulationScenario scenario) {
     if (scenario == null || runsLeft <= 0) {
       return false;
     }

@@ -29,7 +29,7 @@ import picocli.CommandLine.TypeConversionException;
  */
 @Command(
     name = "simulate",
-    subcommands = {ChaosCommand.class, RolloutCommand.class},
+    subcommands = {ChaosCommand.class, SimulateRolloutCommand.class},
     description =
         "Simulate gossip among thousands of nodes in virtual time, and measure"
             + " convergence and traffic.",

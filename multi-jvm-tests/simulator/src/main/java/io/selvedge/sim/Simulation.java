@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.node.core.NodeCore;
-import io.selvedge.sim.check.ClusterSetConditions;
-import io.selvedge.sim.check.DnsChecks;
-import io.selvedge.sim.check.LivenessConditions;
-import io.selvedge.sim.check.NetworkPolicyChecks;
+import io.selvedge.node.core.NodeAgentStateMachine;
+import io.selvedge.sim.check.ClusterSetLivenessChecks;
 import io.selvedge.sim.check.SafetyInvariants;
-import io.selvedge.sim.check.ServiceChecks;
-import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.check.SimulatedDnsChecks;
+import io.selvedge.sim.check.SimulatedPolicyChecks;
+import io.selvedge.sim.check.SimulatedServiceChecks;
+import io.selvedge.sim.check.SimulationLivenessChecks;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.InvariantViolation;
@@ -89,20 +89,20 @@ public final class Simulation {
   private static final long STEADY_TIMEOUT_MILLIS = 120_000;
   private static final long POLL_MILLIS = 250;
 
-  private final Scenario scenario;
+  private final SimulationScenario scenario;
   private final SimulatedFabric world;
   private final ScenarioRunner runner;
-  private final LivenessConditions liveness;
+  private final SimulationLivenessChecks liveness;
   private final EventTrace trace;
-  private final DnsChecks dnsChecks;
-  private final NetworkPolicyChecks policyChecks;
+  private final SimulatedDnsChecks dnsChecks;
+  private final SimulatedPolicyChecks policyChecks;
 
-  private Simulation(Scenario scenario, BugInjectionHooks code, int traceLines) {
+  private Simulation(SimulationScenario scenario, BugInjectionHooks code, int traceLines) {
     this.scenario = scenario;
     this.trace = new EventTrace(traceLines);
     this.world = new SimulatedFabric(scenario, code, trace);
     this.runner = new ScenarioRunner(world);
-    this.liveness = new LivenessConditions(world);
+    this.liveness = new SimulationLivenessChecks(world);
     var invariants = new SafetyInvariants(world);
     this.dnsChecks = invariants.dnsChecks();
     this.policyChecks = invariants.policyChecks();
@@ -120,7 +120,8 @@ public final class Simulation {
    *
    * @param traceLines the number of trace lines to retain; 0 disables tracing
    */
-  public static SimulationResult run(Scenario scenario, BugInjectionHooks code, int traceLines) {
+  public static SimulationResult run(
+      SimulationScenario scenario, BugInjectionHooks code, int traceLines) {
     var simulation = new Simulation(scenario, code, traceLines);
     LoggerFactory.getILoggerFactory(); // The "simulated" MDC entry below makes LogToStderr drop
     // the logs of simulated nodes. Logging must be
@@ -161,7 +162,7 @@ public final class Simulation {
     if (scenario.events().stream()
         .anyMatch(event -> event instanceof ScenarioEvent.DiskFilled full && full.node() == 0)) {
       timeoutMillis +=
-          NodeCore.REPUBLISH_INTERVAL
+          NodeAgentStateMachine.REPUBLISH_INTERVAL
               .toMillis(); // The authority's disk was full, so some records were not
       // stored. Extend the timeout until the authority publishes
       // them again.
@@ -175,13 +176,13 @@ public final class Simulation {
     await(
         "service backends match the running pods",
         SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
-        new ServiceChecks(world)::checkBackends);
+        new SimulatedServiceChecks(world)::checkBackends);
     await(
         "DNS answers match the running pods",
         SERVICE_TIMEOUT_MILLIS + world.workloads().catchUpMillis(),
         dnsChecks::checkAnswers);
     if (scenario.clusterCount() > 1) {
-      var clusterSet = new ClusterSetConditions(world);
+      var clusterSet = new ClusterSetLivenessChecks(world);
       await(
           "packets between clusters follow the shared Communities",
           REACHABLE_TIMEOUT_MILLIS,

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.SimulationScenario;
 import java.util.List;
 
 /** The result of simulating one scenario: either it passed, or an invariant was violated. */
 public sealed interface SimulationResult {
-  Scenario scenario();
+  SimulationScenario scenario();
 
   /**
    * A simulation run in which no invariant was violated.
@@ -17,7 +17,7 @@ public sealed interface SimulationResult {
    * @param convergedMillis the time from the end of the faults until all nodes had replicated the
    *     same records
    */
-  record Passed(Scenario scenario, long events, long dnsAnswers, long convergedMillis)
+  record Passed(SimulationScenario scenario, long events, long dnsAnswers, long convergedMillis)
       implements SimulationResult {}
 
   /**
@@ -27,7 +27,11 @@ public sealed interface SimulationResult {
    * @param trace the last events before the violation; empty unless tracing was enabled
    */
   record Failed(
-      Scenario scenario, String invariant, String explanation, long at, List<String> trace)
+      SimulationScenario scenario,
+      String invariant,
+      String explanation,
+      long at,
+      List<String> trace)
       implements SimulationResult {
     public Failed {
       trace = List.copyOf(trace);

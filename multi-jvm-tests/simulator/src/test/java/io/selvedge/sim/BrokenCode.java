@@ -6,15 +6,15 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlannedResource;
-import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PlannedHostResource;
+import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.record.DecodedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.SimNode;
 import java.util.Comparator;
@@ -35,7 +35,7 @@ final class BrokenCode {
     List<DecodedRecord> distort(List<DecodedRecord> records, RecordPublicKey authority);
 
     @Override
-    default Function<View, Plan> planner(SimNode node) {
+    default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
       var correct = BugInjectionHooks.super.planner(node);
       return _ -> {
         var records = node.records().decoded();
@@ -46,27 +46,28 @@ final class BrokenCode {
                 .orElseThrow()
                 .header()
                 .writer();
-        return correct.apply(View.of(distort(records, authority), node.cluster().root()));
+        return correct.apply(
+            TrustedFabricView.of(distort(records, authority), node.cluster().root()));
       };
     }
   }
 
   /** A variant that modifies the plan that the correct code computes. */
   private interface WrongPlan extends BugInjectionHooks {
-    Plan distort(Plan plan);
+    NodeNetworkPlan distort(NodeNetworkPlan plan);
 
     @Override
-    default Function<View, Plan> planner(SimNode node) {
+    default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
       return BugInjectionHooks.super.planner(node).andThen(this::distort);
     }
   }
 
   /** A variant that changes the order in which effects are executed. */
   private interface WrongEffectOrder extends BugInjectionHooks {
-    Predicate<ReplicaEffect> first();
+    Predicate<ReplicationEffect> first();
 
     @Override
-    default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
+    default List<ReplicationEffect> order(List<ReplicationEffect> effects) {
       return Stream.concat(
               effects.stream().filter(first()), effects.stream().filter(first().negate()))
           .toList();
@@ -78,7 +79,7 @@ final class BrokenCode {
    * deletes a grant as soon as its key is revoked.
    */
   static BugInjectionHooks thatForgetsRevocations() {
-    var everStored = new HashMap<RecordSlot, DecodedRecord>();
+    var everStored = new HashMap<RecordSlotKey, DecodedRecord>();
     return (WrongRecords)
         (records, _) -> {
           records.stream()
@@ -90,8 +91,8 @@ final class BrokenCode {
         };
   }
 
-  private static RecordSlot slot(RecordHeader header) {
-    return new RecordSlot(header.scope(), header.type(), header.subject(), header.writer());
+  private static RecordSlotKey slot(RecordHeader header) {
+    return new RecordSlotKey(header.scope(), header.type(), header.subject(), header.writer());
   }
 
   static BugInjectionHooks thatAllowsAllPodTraffic() {
@@ -104,8 +105,8 @@ final class BrokenCode {
           var reason = filter.firstEntry().getValue().reason();
           for (int from = 0; from < 4; from++) {
             for (int to = 0; to < 4; to++) {
-              var pair = new FilterResource.AllowedCidrPair(pods(from), pods(to));
-              filter.put(pair.key(), new PlannedResource<>(pair, reason));
+              var pair = new PacketFilterResource.AllowedCidrPair(pods(from), pods(to));
+              filter.put(pair.key(), new PlannedHostResource<>(pair, reason));
             }
           }
           return withFilter(plan, filter);
@@ -119,7 +120,7 @@ final class BrokenCode {
   static BugInjectionHooks thatTrustsAnyGrant() {
     return (WrongRecords)
         (records, authority) -> {
-          var grants = new TreeMap<Subject, DecodedRecord>();
+          var grants = new TreeMap<RecordSubjectId, DecodedRecord>();
           records.stream()
               .filter(each -> each.payload() instanceof Payload.NodeGrant)
               .sorted(Comparator.comparing(each -> each.header().version()))
@@ -145,9 +146,9 @@ final class BrokenCode {
         plan -> {
           var ip = new TreeMap<>(plan.ip());
           ip.values()
-              .removeIf(
-                  each -> each.resource() instanceof IpResource.Route route && route.failsClosed());
-          return new Plan(
+              .removeIf(each ->
+                  each.resource() instanceof KernelIpResource.Route route && route.failsClosed());
+          return new NodeNetworkPlan(
               plan.self(),
               plan.ownAddress(),
               ip,
@@ -164,7 +165,9 @@ final class BrokenCode {
     return (WrongPlan)
         plan -> {
           var filter = new TreeMap<>(plan.filter());
-          filter.values().removeIf(each -> each.resource() instanceof FilterResource.EndToEndCidr);
+          filter
+              .values()
+              .removeIf(each -> each.resource() instanceof PacketFilterResource.EndToEndCidr);
           return withFilter(plan, filter);
         };
   }
@@ -192,14 +195,14 @@ final class BrokenCode {
   }
 
   static BugInjectionHooks thatSendsBeforeItStores() {
-    return (WrongEffectOrder) () -> ReplicaEffect.Send.class::isInstance;
+    return (WrongEffectOrder) () -> ReplicationEffect.Send.class::isInstance;
   }
 
   static BugInjectionHooks thatSendsNothing() {
     return new BugInjectionHooks() {
       @Override
-      public boolean executes(ReplicaEffect effect) {
-        return !(effect instanceof ReplicaEffect.Send);
+      public boolean executes(ReplicationEffect effect) {
+        return !(effect instanceof ReplicationEffect.Send);
       }
     };
   }
@@ -221,9 +224,9 @@ final class BrokenCode {
     return Cidr.parse("10.244." + node + ".0/24");
   }
 
-  private static Plan withFilter(
-      Plan plan, SortedMap<String, PlannedResource<FilterResource>> filter) {
-    return new Plan(
+  private static NodeNetworkPlan withFilter(
+      NodeNetworkPlan plan, SortedMap<String, PlannedHostResource<PacketFilterResource>> filter) {
+    return new NodeNetworkPlan(
         plan.self(),
         plan.ownAddress(),
         plan.ip(),

@@ -5,11 +5,11 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,7 +81,7 @@ class BrokenCodeTest {
   @ParameterizedTest(name = "{0} ({index})")
   @MethodSource("brokenVariants")
   void brokenCodeViolatesExpectedInvariant(
-      String invariant, BugInjectionHooks code, Scenario scenario) {
+      String invariant, BugInjectionHooks code, SimulationScenario scenario) {
     assertThat(Simulation.run(scenario, BugInjectionHooks.PRODUCTION, 0))
         .isInstanceOf(SimulationResult.Passed.class);
 
@@ -119,7 +119,8 @@ class BrokenCodeTest {
         .anyMatch(line -> line.contains("KeyMisused["));
   }
 
-  private static Arguments of(String invariant, BugInjectionHooks code, Scenario scenario) {
+  private static Arguments of(
+      String invariant, BugInjectionHooks code, SimulationScenario scenario) {
     return Arguments.of(invariant, code, scenario);
   }
 
@@ -127,12 +128,15 @@ class BrokenCodeTest {
    * Returns a scenario with a connector, two nodes at one site, and a node behind NAT that shares a
    * Community with the second of them.
    */
-  static Scenario smallScenario(ScenarioEvent... events) {
+  static SimulationScenario smallScenario(ScenarioEvent... events) {
     SortedSet<Integer> pair = new TreeSet<>(Set.of(2, 3));
     SortedSet<Integer> siteMates = new TreeSet<>(Set.of(1, 2));
-    return new Scenario(
+    return new SimulationScenario(
         1,
-        List.of(new SiteSpec(0, false), new SiteSpec(0, false), new SiteSpec(60_000, true)),
+        List.of(
+            new ScenarioSiteSpec(0, false),
+            new ScenarioSiteSpec(0, false),
+            new ScenarioSiteSpec(60_000, true)),
         List.of(
             new ScenarioNode(0, true, 0),
             new ScenarioNode(1, false, 500),

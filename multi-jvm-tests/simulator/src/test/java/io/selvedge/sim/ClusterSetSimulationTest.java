@@ -6,14 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
-import io.selvedge.sim.check.ClusterSetConditions;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.sim.check.ClusterSetLivenessChecks;
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.ClusterSetGenerator;
-import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.ClusterSetScenarioGenerator;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.AddressChanged;
 import io.selvedge.sim.scenario.ScenarioEvent.ClusterApiLost;
@@ -27,7 +26,8 @@ import io.selvedge.sim.scenario.ScenarioEvent.NatReset;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeCrashed;
 import io.selvedge.sim.scenario.ScenarioEvent.NodeStarted;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.InvariantViolation;
@@ -63,11 +63,11 @@ class ClusterSetSimulationTest {
   private static final int STANDBY = 6;
 
   private static final long READY = 15_000;
-  private static final SiteSpec PUBLIC = new SiteSpec(0, false);
-  private static final SiteSpec NAT = new SiteSpec(60_001, true);
+  private static final ScenarioSiteSpec PUBLIC = new ScenarioSiteSpec(0, false);
+  private static final ScenarioSiteSpec NAT = new ScenarioSiteSpec(60_001, true);
 
   /** Unlike {@link #NAT}, this NAT is not symmetric, so hole punching works. */
-  private static final SiteSpec HOME_ROUTER = new SiteSpec(60_000, true);
+  private static final ScenarioSiteSpec HOME_ROUTER = new ScenarioSiteSpec(60_000, true);
 
   @Test
   void membersContinueWithoutTheHostAndAfterRestarts() {
@@ -290,9 +290,9 @@ class ClusterSetSimulationTest {
     var ignoresChanges =
         new BugInjectionHooks() {
           @Override
-          public Function<View, Plan> planner(SimNode node) {
+          public Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
             var planner = BugInjectionHooks.super.planner(node);
-            var plans = new ArrayList<Plan>();
+            var plans = new ArrayList<NodeNetworkPlan>();
             return view -> {
               if (node.world().timeline().now() <= READY) {
                 plans.add(planner.apply(view));
@@ -312,7 +312,9 @@ class ClusterSetSimulationTest {
 
   @Test
   void survivesRandomFaults() {
-    assertThat(Simulation.run(ClusterSetGenerator.scenario(1), BugInjectionHooks.PRODUCTION, 0))
+    assertThat(
+            Simulation.run(
+                ClusterSetScenarioGenerator.scenario(1), BugInjectionHooks.PRODUCTION, 0))
         .isInstanceOf(SimulationResult.Passed.class);
   }
 
@@ -321,14 +323,17 @@ class ClusterSetSimulationTest {
   }
 
   /** Returns a cluster set in which the first member has no pod and the other clusters have one. */
-  private static Scenario scenario(
-      SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
+  private static SimulationScenario scenario(
+      ScenarioSiteSpec first, ScenarioSiteSpec second, boolean standby, ScenarioEvent... faults) {
     return scenario(List.of(PUBLIC, first, second), List.of(0, 1, 2), standby, faults);
   }
 
   /** Returns a cluster set whose clouds are at the first three sites. */
-  private static Scenario scenario(
-      List<SiteSpec> sites, List<Integer> edgeSites, boolean standby, ScenarioEvent... faults) {
+  private static SimulationScenario scenario(
+      List<ScenarioSiteSpec> sites,
+      List<Integer> edgeSites,
+      boolean standby,
+      ScenarioEvent... faults) {
     var nodes = new ArrayList<ScenarioNode>();
     for (int cluster = 0; cluster < 3; cluster++) {
       nodes.add(new ScenarioNode(cluster, true, 0, cluster, true));
@@ -349,15 +354,15 @@ class ClusterSetSimulationTest {
         List.of(
             new TreeSet<>(List.of(HOST_EDGE, FIRST_EDGE, SECOND_EDGE)),
             new TreeSet<>(List.of(FIRST, FIRST_EDGE, SECOND)));
-    return new Scenario(1, sites, nodes, communities, LinkFaults.NONE, events, 0, 0);
+    return new SimulationScenario(1, sites, nodes, communities, LinkFaults.NONE, events, 0, 0);
   }
 
   private static SimulatedFabric start(
-      SiteSpec first, SiteSpec second, boolean standby, ScenarioEvent... faults) {
+      ScenarioSiteSpec first, ScenarioSiteSpec second, boolean standby, ScenarioEvent... faults) {
     return start(scenario(first, second, standby, faults), BugInjectionHooks.PRODUCTION);
   }
 
-  private static SimulatedFabric start(Scenario scenario, BugInjectionHooks code) {
+  private static SimulatedFabric start(SimulationScenario scenario, BugInjectionHooks code) {
     var world = new SimulatedFabric(scenario, code, new EventTrace(0));
     world.observer(new SafetyInvariants(world));
     new ScenarioRunner(world).schedule();
@@ -369,7 +374,7 @@ class ClusterSetSimulationTest {
     while (world.step(millis)) {
       // Each iteration runs one event.
     }
-    var conditions = new ClusterSetConditions(world);
+    var conditions = new ClusterSetLivenessChecks(world);
     assertThat(conditions.checkPackets()).as("packets at %d ms", millis).isNull();
     assertThat(conditions.checkGlobalNames()).as("global names at %d ms", millis).isNull();
   }

@@ -8,10 +8,10 @@ import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIkeSa;
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
@@ -88,15 +88,15 @@ class ConnectorScaleOutSimulationTest {
   }
 
   private void start(ScenarioEvent... events) {
-    var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
+    var sites = new ArrayList<>(List.of(new ScenarioSiteSpec(0, false)));
     var nodes = new ArrayList<ScenarioNode>();
     CONNECTORS.forEach(_ -> nodes.add(new ScenarioNode(0, true, 0)));
     for (int edge : EDGES) {
       nodes.add(new ScenarioNode(sites.size(), false, 100L * edge));
-      sites.add(new SiteSpec(60_001, true));
+      sites.add(new ScenarioSiteSpec(60_001, true));
     }
     var scenario =
-        new Scenario(
+        new SimulationScenario(
             1,
             sites,
             nodes,

@@ -8,10 +8,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
@@ -44,8 +44,8 @@ class NatPortChangeSimulationTest {
       this.strict = strict;
     }
 
-    SiteSpec site() {
-      return new SiteSpec(timeoutMillis, strict);
+    ScenarioSiteSpec site() {
+      return new ScenarioSiteSpec(timeoutMillis, strict);
     }
   }
 
@@ -69,7 +69,7 @@ class NatPortChangeSimulationTest {
       events.add(new ScenarioEvent.NodeCrashed(CHANGE - 1_000, 0, 1, true));
     }
     var scenario =
-        new Scenario(
+        new SimulationScenario(
             1,
             List.of(Nat.NONE.site(), first.site(), second.site()),
             List.of(

@@ -5,11 +5,10 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.NetworkPolicy;
-import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import io.selvedge.sim.scenario.NetworkPolicyGenerator;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.AddressChoice;
 import io.selvedge.sim.scenario.ScenarioEvent.ApiDataLost;
@@ -22,6 +21,7 @@ import io.selvedge.sim.scenario.ScenarioEvent.PolicyApplied;
 import io.selvedge.sim.scenario.ScenarioEvent.PolicyDeleted;
 import io.selvedge.sim.scenario.ScenarioEvent.SandboxStarted;
 import io.selvedge.sim.scenario.ScenarioGenerator;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.testkit.TestRunSettings;
 import java.io.IOException;
@@ -99,8 +99,8 @@ class NetworkPolicySimulationTest {
     var code =
         new BugInjectionHooks() {
           @Override
-          public boolean executes(ReplicaEffect effect) {
-            return !(effect instanceof ReplicaEffect.SavePolicySnapshot);
+          public boolean executes(ReplicationEffect effect) {
+            return !(effect instanceof ReplicationEffect.SavePolicySnapshot);
           }
         };
 
@@ -152,7 +152,7 @@ class NetworkPolicySimulationTest {
   }
 
   /** Returns a scenario in which all policies are created, then replaced, and one is deleted. */
-  private static Scenario scenario(ScenarioEvent... more) {
+  private static SimulationScenario scenario(ScenarioEvent... more) {
     var events = new ArrayList<>(List.of(more));
     for (int node = 1; node <= 3; node++) {
       for (int pod = 0; pod < 3; pod++) {
@@ -168,7 +168,7 @@ class NetworkPolicySimulationTest {
   }
 
   /** Node 3 loses its uplink when it has only some records of an update, and then reboots. */
-  private static Scenario rebootDuringUpdate() {
+  private static SimulationScenario rebootDuringUpdate() {
     return scenario(
             new NodeCrashed(8_000, 3, 3, true),
             new NodeIsolated(9_000, 3),
@@ -206,11 +206,11 @@ class NetworkPolicySimulationTest {
   private static BugInjectionHooks change(UnaryOperator<TrustedPolicies> bug) {
     return new BugInjectionHooks() {
       @Override
-      public List<ReplicaEffect> order(List<ReplicaEffect> effects) {
+      public List<ReplicationEffect> order(List<ReplicationEffect> effects) {
         return effects.stream()
             .map(effect ->
-                effect instanceof ReplicaEffect.PoliciesUpdated(var known)
-                    ? new ReplicaEffect.PoliciesUpdated(bug.apply(known))
+                effect instanceof ReplicationEffect.PoliciesUpdated(var known)
+                    ? new ReplicationEffect.PoliciesUpdated(bug.apply(known))
                     : effect)
             .toList();
       }
@@ -218,7 +218,7 @@ class NetworkPolicySimulationTest {
   }
 
   /** Returns the violated invariant and its cause, or an empty string. */
-  private static String violation(Scenario scenario, BugInjectionHooks code) {
+  private static String violation(SimulationScenario scenario, BugInjectionHooks code) {
     return Simulation.run(scenario, code, 0) instanceof SimulationResult.Failed failed
         ? failed.invariant() + ": " + failed.explanation()
         : "";

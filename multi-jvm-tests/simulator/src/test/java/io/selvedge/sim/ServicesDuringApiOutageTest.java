@@ -5,7 +5,7 @@ package io.selvedge.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.check.SafetyInvariants;
-import io.selvedge.sim.check.ServiceChecks;
+import io.selvedge.sim.check.SimulatedServiceChecks;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.ApiLost;
 import io.selvedge.sim.scenario.ScenarioEvent.PodStarted;
@@ -78,7 +78,7 @@ class ServicesDuringApiOutageTest {
 
     while (world.step(150_000)) {
       assertBackendIsPodOf(world, 1, 1, 1);
-      assertThat(ServiceChecks.backends(world.nodes().get(1), 0)).isEmpty();
+      assertThat(SimulatedServiceChecks.backends(world.nodes().get(1), 0)).isEmpty();
     }
     assertBackendIsPodOf(world, 1, 2, 2);
   }
@@ -96,7 +96,7 @@ class ServicesDuringApiOutageTest {
 
   private static void assertBackendIsPodOf(
       SimulatedFabric world, int client, int service, int node) {
-    assertThat(ServiceChecks.backends(world.nodes().get(client), service))
+    assertThat(SimulatedServiceChecks.backends(world.nodes().get(client), service))
         .as("backends of service %d at %d ms", service, world.timeline().now())
         .containsExactly(world.workloads().address(node, service));
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.sim.check.SafetyInvariants;
-import io.selvedge.sim.check.ServiceChecks;
+import io.selvedge.sim.check.SimulatedServiceChecks;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
@@ -63,7 +63,7 @@ class ServicesDuringPartitionTest {
   }
 
   private List<IpAddress> backends(int node) {
-    return ServiceChecks.backends(world.nodes().get(node), SERVICE);
+    return SimulatedServiceChecks.backends(world.nodes().get(node), SERVICE);
   }
 
   private void runUntil(long millis) {

@@ -10,7 +10,7 @@ import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.diagnostics.RequestUri;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -46,7 +46,7 @@ final class AuthorityClient implements FabricQueryClient {
       description = "Enrollment directory that contains the client certificate for --api.")
   private @Nullable Path enrollmentDir;
 
-  @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private final LabSelectionOptions lab = Selvedge.extension().labSelector();
 
   AuthorityClient() {
     this(new NodeSocketClient());
@@ -105,7 +105,8 @@ final class AuthorityClient implements FabricQueryClient {
       var answer =
           client.send(
               request,
-              BodyHandlers.limiting(BodyHandlers.ofString(), LineClient.MAX_RESPONSE_BYTES));
+              BodyHandlers.limiting(
+                  BodyHandlers.ofString(), LineProtocolClient.MAX_RESPONSE_BYTES));
       return FabricQueryClient.body(answer.statusCode(), JSON.std.mapFrom(answer.body()));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

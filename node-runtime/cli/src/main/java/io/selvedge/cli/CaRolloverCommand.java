@@ -8,7 +8,7 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.CaRollover;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -74,7 +74,7 @@ final class CaRolloverCommand extends CliCommand {
                   describe(step),
                   pending.size(),
                   granted.size(),
-                  Texts.first(pending, MAX_LISTED_NODES));
+                  TextFormatting.first(pending, MAX_LISTED_NODES));
       if (!pending.isEmpty() && !line.equals(lastPrinted)) {
         out().println(line);
         out().flush();

@@ -8,7 +8,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OnlineGrantAwaiter;
+import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -37,12 +37,12 @@ final class CloudNodeOptions {
     return NodeSettings.socketOf(manifests.config());
   }
 
-  OnlineGrantAwaiter runningAuthority() {
+  OnlineNodeGrantWaiter runningAuthority() {
     return runningAuthority(settings());
   }
 
-  static OnlineGrantAwaiter runningAuthority(NodeSettings settings) {
-    return new OnlineGrantAwaiter(settings.dataDir(), TIMEOUT);
+  static OnlineNodeGrantWaiter runningAuthority(NodeSettings settings) {
+    return new OnlineNodeGrantWaiter(settings.dataDir(), TIMEOUT);
   }
 
   NodeEnrollment enrollment() {

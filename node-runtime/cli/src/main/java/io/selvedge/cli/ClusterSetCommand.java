@@ -24,6 +24,6 @@ import picocli.CommandLine.Command;
       ClusterSetListCommand.class,
       ClusterSetRemoveCommand.class,
       ClusterSetLeaveCommand.class,
-      ClusterSetReleaseCommand.class
+      ClusterSetReleaseCidrsCommand.class
     })
 final class ClusterSetCommand extends CommandGroup {}

@@ -13,7 +13,7 @@ import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.directory.ManifestChange;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.ClusterCidrTranslation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -133,7 +133,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
             "Kubernetes has no valid Cluster named %s%s; create it with kubectl, or run 'kubectl selvedge cluster invite %s%s'"
                 .formatted(
                     name,
-                    translate ? " with " + AddressTranslation.FIELD : "",
+                    translate ? " with " + ClusterCidrTranslation.FIELD : "",
                     name,
                     translate ? " " + TRANSLATE_OPTION : ""));
       }
@@ -148,7 +148,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
       if (exists && !(Files.exists(path) && Files.readString(path).equals(empty))) {
         throw CommandException.refused(
             "Cluster %s is declared without %s; set that field to true in its manifest, then run the command again"
-                .formatted(name, AddressTranslation.FIELD));
+                .formatted(name, ClusterCidrTranslation.FIELD));
       }
       if (!exists && Files.exists(path)) {
         throw CommandException.refused(

@@ -11,10 +11,10 @@ import io.selvedge.cli.support.WatchOption;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.explain.TranslatedPrefix;
+import io.selvedge.explain.TranslatedPodCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Instant;
@@ -49,7 +49,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
       Stage state,
       String connection,
       List<Cidr> podCIDRs,
-      List<TranslatedPrefix> translations,
+      List<TranslatedPodCidr> translations,
       String zone,
       String region,
       List<String> communities,
@@ -83,7 +83,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
           role(each),
           each.stage().toString(),
           connection(each),
-          Texts.join(",", each.podCidrs()),
+          TextFormatting.join(",", each.podCidrs()),
           each.zone(),
           each.region(),
           String.join(",", each.communities()));

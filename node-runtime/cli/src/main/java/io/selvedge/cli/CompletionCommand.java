@@ -4,7 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.file.Resources;
+import io.selvedge.file.ClasspathResources;
 import java.nio.file.Path;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -43,7 +43,8 @@ final class CompletionCommand extends CliCommand {
             switch (shell) {
               case bash ->
                   AutoComplete.bash("selvedge", withClusterOptions(Selvedge.commandLine()));
-              case zsh, fish -> Resources.text(CompletionCommand.class, "completion." + shell);
+              case zsh, fish ->
+                  ClasspathResources.text(CompletionCommand.class, "completion." + shell);
             });
     out().flush();
     return ExitCode.DONE.code();

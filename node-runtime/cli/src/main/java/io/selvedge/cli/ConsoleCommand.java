@@ -9,9 +9,9 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
-import io.selvedge.console.ConsoleLink;
-import io.selvedge.console.ConsoleRelay;
+import io.selvedge.console.ConsoleLoginLink;
 import io.selvedge.console.ConsoleServer;
+import io.selvedge.console.ConsoleSocketProxy;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.json.Json;
 import java.io.IOException;
@@ -43,7 +43,7 @@ final class ConsoleCommand extends CliCommand {
 
   @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
-  @Mixin private final LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private final LabSelectionOptions lab = Selvedge.extension().labSelector();
 
   @Mixin private KubernetesOptions kubernetes;
 
@@ -85,12 +85,12 @@ final class ConsoleCommand extends CliCommand {
     return forwardFromCluster();
   }
 
-  private static ConsoleLink link(Path socket) throws IOException {
+  private static ConsoleLoginLink link(Path socket) throws IOException {
     return Json.fromTree(
-        NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST), ConsoleLink.class);
+        NodeSocketClient.line(socket, ConsoleServer.LINK_REQUEST), ConsoleLoginLink.class);
   }
 
-  private int showOnNode(ConsoleLink link) {
+  private int showOnNode(ConsoleLoginLink link) {
     int remote = link.port();
     int local = port == null ? remote : port;
     show(
@@ -119,7 +119,7 @@ final class ConsoleCommand extends CliCommand {
   private int forwardFromCluster() throws IOException, InterruptedException {
     try (var client = kubernetes.connect()) {
       var pods = new AgentPodClient(client);
-      var relay = pods.named(ConsoleRelay.POD);
+      var relay = pods.named(ConsoleSocketProxy.POD);
       var pod = relay == null ? authority(pods) : relay;
       var link = relay == null ? linkByExec(pods, pod) : linkByRelay(pods, relay);
       // On the authority's host, the console has just started to listen on the default port.
@@ -166,23 +166,23 @@ final class ConsoleCommand extends CliCommand {
     }
   }
 
-  private static ConsoleLink linkByExec(AgentPodClient pods, AgentPodClient.Pod pod)
+  private static ConsoleLoginLink linkByExec(AgentPodClient pods, AgentPodClient.Pod pod)
       throws IOException {
     var answer = pods.selvedge(pod, "console", "--no-browser", "-o", "json");
     if (answer.exitCode() != 0) {
       throw CommandException.failed(
           "failed to get a link from pod %s: %s".formatted(pod.name(), answer.err().strip()));
     }
-    return Json.read(answer.out(), ConsoleLink.class);
+    return Json.read(answer.out(), ConsoleLoginLink.class);
   }
 
-  private static ConsoleLink linkByRelay(AgentPodClient pods, AgentPodClient.Pod pod)
+  private static ConsoleLoginLink linkByRelay(AgentPodClient pods, AgentPodClient.Pod pod)
       throws IOException, InterruptedException {
-    var reply = pods.requestLine(pod, ConsoleRelay.LINK_PORT, ConsoleServer.LINK_REQUEST);
+    var reply = pods.requestLine(pod, ConsoleSocketProxy.LINK_PORT, ConsoleServer.LINK_REQUEST);
     if (reply.length == 0) {
       throw forwardFailure(pod.name());
     }
-    return Json.fromTree(NodeSocketClient.body(pod.name(), reply), ConsoleLink.class);
+    return Json.fromTree(NodeSocketClient.body(pod.name(), reply), ConsoleLoginLink.class);
   }
 
   private static CommandException forwardFailure(String pod) {
@@ -211,7 +211,7 @@ final class ConsoleCommand extends CliCommand {
     }
   }
 
-  private static String path(ConsoleLink link) {
+  private static String path(ConsoleLoginLink link) {
     // Any other text, such as "@example.org/", could make the link refer to another host.
     if (!link.path().matches("/login\\?token=[\\w-]+")) {
       throw CommandException.failed("the node returned an invalid link; run 'selvedge doctor'");
@@ -220,7 +220,8 @@ final class ConsoleCommand extends CliCommand {
   }
 
   /** Prints a link. {@code browser} tries to open its URL, and returns whether it did. */
-  private void show(ConsoleLink link, int localPort, Predicate<String> browser, String... hints) {
+  private void show(
+      ConsoleLoginLink link, int localPort, Predicate<String> browser, String... hints) {
     var url = "http://127.0.0.1:%d%s".formatted(localPort, path(link));
 
     if (output.isStructured()) {

@@ -17,7 +17,7 @@ import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.YamlText;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.FabricHealth;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -88,10 +88,10 @@ final class DescribeCommand extends CliCommand {
   record ObjectDetails(
       String kind,
       String name,
-      ListedObject.Metadata metadata,
+      ResourceDisplayRow.Metadata metadata,
       String file,
       @Nullable Integer line,
-      ListedObject.DeclarationStatus status,
+      ResourceDisplayRow.DeclarationStatus status,
       @Nullable Map<String, Object> manifest,
       @Nullable Record live,
       List<FabricStatus.Community> parts,
@@ -100,20 +100,20 @@ final class DescribeCommand extends CliCommand {
       List<HistoryReply.Entry> events) {}
 
   private record Description(
-      ListedObject object,
-      List<ListedObject> parts,
-      List<ListedObject> tunnels,
+      ResourceDisplayRow object,
+      List<ResourceDisplayRow> parts,
+      List<ResourceDisplayRow> tunnels,
       List<String> problems,
       List<HistoryReply.Entry> events) {}
 
   @Override
   public Integer call() {
-    var selectors = ObjectSelector.parse(words, allNamespaces ? null : namespace.name());
-    var lister = new ObjectLister(manifests.location());
+    var selectors = ResourceNameArgument.parse(words, allNamespaces ? null : namespace.name());
+    var lister = new GetCommandResourceLister(manifests.location());
     var descriptions = describeAll(lister, selectors);
     output.print(
         out(),
-        () -> Texts.join("\n\n", descriptions, DescribeCommand::text),
+        () -> TextFormatting.join("\n\n", descriptions, DescribeCommand::text),
         () -> new Output(descriptions.stream().map(DescribeCommand::details).toList()));
 
     if (descriptions.isEmpty()) {
@@ -124,7 +124,8 @@ final class DescribeCommand extends CliCommand {
     return ExitCode.DONE.code();
   }
 
-  private List<Description> describeAll(ObjectLister lister, List<ObjectSelector> selectors) {
+  private List<Description> describeAll(
+      GetCommandResourceLister lister, List<ResourceNameArgument> selectors) {
     try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
       var objects = labels.filter(lister, lister.select(selectors));
       if (objects.size() > MAX_OBJECTS) {
@@ -139,16 +140,18 @@ final class DescribeCommand extends CliCommand {
   }
 
   private static Description describe(
-      ObjectLister lister, ListedObject object, List<ListedObject> allTunnels) {
+      GetCommandResourceLister lister,
+      ResourceDisplayRow object,
+      List<ResourceDisplayRow> allTunnels) {
     var parts =
         object.selection().splitBy().isEmpty()
-            ? List.<ListedObject>of()
-            : lister.select(List.of(new ObjectSelector("Community", null, null))).stream()
+            ? List.<ResourceDisplayRow>of()
+            : lister.select(List.of(new ResourceNameArgument("Community", null, null))).stream()
                 .filter(each -> each.name().startsWith(object.name() + "="))
                 .toList();
     var nodes = new HashSet<>(nodes(object));
     parts.forEach(part -> nodes.addAll(part.members()));
-    Predicate<ListedObject> isRelevant =
+    Predicate<ResourceDisplayRow> isRelevant =
         tunnel -> {
           var ends = nodes(tunnel);
           return switch (object.kind()) {
@@ -166,7 +169,7 @@ final class DescribeCommand extends CliCommand {
   }
 
   /** Returns the names of the nodes on which an object depends. */
-  private static List<String> nodes(ListedObject object) {
+  private static List<String> nodes(ResourceDisplayRow object) {
     return switch (object.kind()) {
       case "Node" -> List.of(object.name());
       case ObjectKindNames.TUNNEL -> List.of(object.name().split(":", -1));
@@ -177,7 +180,7 @@ final class DescribeCommand extends CliCommand {
   }
 
   private static List<String> problems(
-      ObjectLister lister, ListedObject object, Set<String> nodes) {
+      GetCommandResourceLister lister, ResourceDisplayRow object, Set<String> nodes) {
     var problems = new LinkedHashSet<String>();
     boolean isFabric = object.kind().equals("Fabric");
     var cells = object.cells();
@@ -221,7 +224,8 @@ final class DescribeCommand extends CliCommand {
     return List.copyOf(problems);
   }
 
-  private static List<HistoryReply.Entry> events(ObjectLister lister, ListedObject object) {
+  private static List<HistoryReply.Entry> events(
+      GetCommandResourceLister lister, ResourceDisplayRow object) {
     var kind =
         switch (object.kind()) {
           case "Node", ObjectKindNames.TUNNEL, "Service", "Community" ->
@@ -319,7 +323,7 @@ final class DescribeCommand extends CliCommand {
     return text + (events.isEmpty() ? "\nEvents: none\n" : "\nEvents:\n" + events);
   }
 
-  private static FabricStatus.Tunnel tunnel(ListedObject object) {
+  private static FabricStatus.Tunnel tunnel(ResourceDisplayRow object) {
     return object.live(FabricStatus.Tunnel.class).orElseThrow();
   }
 

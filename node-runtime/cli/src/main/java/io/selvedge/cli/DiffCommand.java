@@ -11,7 +11,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.dryrun.DryRunResult;
 import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.PolicyDiff;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +69,7 @@ final class DiffCommand extends CliCommand {
 
     var proposal = ProposedManifestChange.preview(manifests.location(), pathArgument.get(), delete);
     var forecast = proposal.forecast();
-    var notes = Texts.join("", proposal.notes(), "! %s\n"::formatted);
+    var notes = TextFormatting.join("", proposal.notes(), "! %s\n"::formatted);
     if (only != null && !proposal.hasNode(only)) {
       throw CommandException.notFound(
           "node '%s' not found; to list the nodes, run: selvedge get node".formatted(only));

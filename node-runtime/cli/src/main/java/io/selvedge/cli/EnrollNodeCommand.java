@@ -4,16 +4,16 @@ package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.HostCidrsInUse;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
-import io.selvedge.enrollment.OnlineGrantAwaiter;
+import io.selvedge.enrollment.NodeGrantWaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
+import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -103,10 +103,10 @@ final class EnrollNodeCommand extends CliCommand {
   @Override
   public Integer call() throws IOException {
     var settings = JournalSettings.parse(journal(), passwordFile, authority);
-    GrantAwaiter issuer =
+    NodeGrantWaiter issuer =
         from == null
-            ? new OfflineGrantAwaiter(settings, HostCidrsInUse.read())
-            : new OnlineGrantAwaiter(from, TIMEOUT);
+            ? new OfflineNodeGrantIssuer(settings, HostCidrsInUse.read())
+            : new OnlineNodeGrantWaiter(from, TIMEOUT);
     var enrollment = new NodeEnrollment(new AuthorityDirectory(authority), manifests, issuer);
     var directories = directories(enrollment);
     if (directories.isEmpty()) {
@@ -127,7 +127,8 @@ final class EnrollNodeCommand extends CliCommand {
   }
 
   private SortedMap<String, Path> directories(NodeEnrollment enrollment) throws IOException {
-    var registered = new RegistrationStore(new AuthorityDirectory(authority).registrations());
+    var registered =
+        new NodeKeyRegistrationStore(new AuthorityDirectory(authority).registrations());
     var selected =
         names.isEmpty()
             ? enrollment.intent().nodes().keySet().stream()
@@ -157,7 +158,7 @@ final class EnrollNodeCommand extends CliCommand {
             "%s: %s, %s, %s%n",
             grant.name(),
             grant.fabricAddress(),
-            Texts.join(" ", grant.roles()),
+            TextFormatting.join(" ", grant.roles()),
             directories.get(grant.name()));
   }
 

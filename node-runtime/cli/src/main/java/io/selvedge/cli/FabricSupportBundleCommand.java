@@ -53,7 +53,7 @@ import picocli.CommandLine.Option;
     })
 final class FabricSupportBundleCommand extends CliCommand {
   private static final int MAX_LISTED_FAILURES = 10;
-  @Mixin private LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private LabSelectionOptions lab = Selvedge.extension().labSelector();
   @Mixin private KubernetesOptions cluster;
 
   @Option(

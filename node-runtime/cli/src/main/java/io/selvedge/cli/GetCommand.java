@@ -13,7 +13,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.cli.support.YamlText;
 import io.selvedge.json.Json;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -77,13 +77,13 @@ final class GetCommand extends CliCommand {
   record ObjectSummary(
       String kind,
       String name,
-      ListedObject.Metadata metadata,
+      ResourceDisplayRow.Metadata metadata,
       String file,
       @Nullable Integer line,
-      ListedObject.DeclarationStatus status,
+      ResourceDisplayRow.DeclarationStatus status,
       @Nullable Map<String, Object> manifest,
       @Nullable Record live) {
-    static ObjectSummary of(ListedObject object) {
+    static ObjectSummary of(ResourceDisplayRow object) {
       return new ObjectSummary(
           object.kind(),
           object.name(),
@@ -131,14 +131,15 @@ final class GetCommand extends CliCommand {
   @Mixin private WatchOption watch;
 
   /** The objects of the previous run of a watch, by reference; null before the first run. */
-  private @Nullable Map<String, ListedObject> previous;
+  private @Nullable Map<String, ResourceDisplayRow> previous;
 
   private final Set<String> warned = new HashSet<>();
 
   @Override
   public Integer call() throws IOException {
     var selectors =
-        ObjectSelector.parse(words.equals(List.of("all")) ? List.of() : words, selectedNamespace());
+        ResourceNameArgument.parse(
+            words.equals(List.of("all")) ? List.of() : words, selectedNamespace());
     return watch.repeat(spec, out -> print(out, selectors));
   }
 
@@ -146,14 +147,14 @@ final class GetCommand extends CliCommand {
     return allNamespaces ? null : namespace.name();
   }
 
-  private ExitCode print(PrintWriter out, List<ObjectSelector> selectors) {
-    var lister = new ObjectLister(manifests.location());
+  private ExitCode print(PrintWriter out, List<ResourceNameArgument> selectors) {
+    var lister = new GetCommandResourceLister(manifests.location());
     var objects =
         labels.filter(
             lister,
             selectors.isEmpty() ? inNamespace(lister.declared()) : lister.select(selectors));
     var before = previous;
-    var current = new LinkedHashMap<String, ListedObject>();
+    var current = new LinkedHashMap<String, ResourceDisplayRow>();
     objects.forEach(each -> current.put(each.reference(), each));
     previous = current;
     var changed =
@@ -180,14 +181,14 @@ final class GetCommand extends CliCommand {
     return ExitCode.DONE;
   }
 
-  private List<ListedObject> inNamespace(List<ListedObject> objects) {
+  private List<ResourceDisplayRow> inNamespace(List<ResourceDisplayRow> objects) {
     var selected = selectedNamespace();
     return objects.stream()
         .filter(each -> selected == null || each.name().startsWith(selected + "/"))
         .toList();
   }
 
-  private String nothingFound(List<ObjectSelector> selectors) {
+  private String nothingFound(List<ResourceNameArgument> selectors) {
     var selected = selectors.isEmpty() ? selectedNamespace() : selectors.getFirst().namespace();
     return "no %s found%s"
         .formatted(
@@ -195,26 +196,26 @@ final class GetCommand extends CliCommand {
             selected == null ? "" : " in the namespace " + selected);
   }
 
-  private static boolean differs(@Nullable ListedObject before, ListedObject now) {
+  private static boolean differs(@Nullable ResourceDisplayRow before, ResourceDisplayRow now) {
     return before == null
         || !Objects.equals(before.manifest(), now.manifest())
         || !stableCells(before).equals(stableCells(now));
   }
 
-  private static Map<String, String> stableCells(ListedObject object) {
+  private static Map<String, String> stableCells(ResourceDisplayRow object) {
     var cells = object.cells();
     cells.keySet().removeAll(Set.of("LAST SEEN", "SOURCE"));
     return cells;
   }
 
-  private String format(List<ListedObject> objects, List<ObjectSelector> selectors) {
+  private String format(List<ResourceDisplayRow> objects, List<ResourceNameArgument> selectors) {
     Supplier<String> tables =
         () -> selectors.isEmpty() ? overview(objects) : tables(objects, headers);
     Supplier<Output> output = () -> new Output(objects.stream().map(ObjectSummary::of).toList());
     return switch (format) {
       case text -> tables.get();
       case wide -> Terminal.formatWide(tables);
-      case name -> Texts.join("", objects, each -> each.reference() + "\n");
+      case name -> TextFormatting.join("", objects, each -> each.reference() + "\n");
       case json -> Json.pretty(output.get());
       case jsonpath -> {
         // As with kubectl, the fields of a single named object need no ".items[0]".
@@ -224,12 +225,12 @@ final class GetCommand extends CliCommand {
         }
         yield jsonPath.format(document);
       }
-      case yaml -> Texts.join("", objects, GetCommand::yaml);
+      case yaml -> TextFormatting.join("", objects, GetCommand::yaml);
     };
   }
 
   /** Returns the manifest of a declared object, and otherwise the object's current state. */
-  private static String yaml(ListedObject object) {
+  private static String yaml(ResourceDisplayRow object) {
     var declared = object.declared();
     if (declared != null) {
       var manifest = declared.manifest();
@@ -242,16 +243,16 @@ final class GetCommand extends CliCommand {
     return "---\n" + YamlText.of(document);
   }
 
-  private String overview(List<ListedObject> objects) {
+  private String overview(List<ResourceDisplayRow> objects) {
     var table = new TextTable("KIND", "NAME", "SOURCE", "STATUS").optional("SOURCE");
     objects.forEach(each -> table.row(each.kind(), each.name(), each.source(), each.status()));
     return headers.formatCompact(table);
   }
 
   /** Formats one table for each kind. With several kinds, each name includes its kind. */
-  static String tables(List<ListedObject> objects, NoHeadersOption headers) {
+  static String tables(List<ResourceDisplayRow> objects, NoHeadersOption headers) {
     var tables = new LinkedHashMap<String, TextTable>();
-    boolean severalKinds = objects.stream().map(ListedObject::kind).distinct().count() > 1;
+    boolean severalKinds = objects.stream().map(ResourceDisplayRow::kind).distinct().count() > 1;
     for (var object : objects) {
       var cells = object.cells();
       cells.put("NAME", severalKinds ? object.reference() : object.name());
@@ -267,6 +268,6 @@ final class GetCommand extends CliCommand {
                       .optional("SOURCE", "SINCE", "COMMUNITIES"))
           .row(List.copyOf(cells.values()));
     }
-    return Texts.join("\n", tables.values(), headers::formatCompact);
+    return TextFormatting.join("\n", tables.values(), headers::formatCompact);
   }
 }

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.apply.ObjectKindNames;
 import io.selvedge.cli.kube.AgentPodClient;
-import io.selvedge.cli.kube.CommandInPod;
 import io.selvedge.cli.kube.KubeconfigArguments;
+import io.selvedge.cli.kube.PodExecCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.DryRunOption;
@@ -68,7 +68,7 @@ final class KubernetesCommandRouter {
   int execute() {
     root.setErr(writer(err)).setOut(writer(out));
     // Checked before parsing, because users pass the arguments of kubectl.
-    if (command.userObject() instanceof AbstractRolloutCommand
+    if (command.userObject() instanceof AbstractManifestChangeCommand
         && given.words().stream().noneMatch(word -> word.matches("-h|--help"))) {
       return CommandFailure.print(
           CommandException.usage(LocalAuthorityPaths.USE_KUBECTL), root.getErr());
@@ -145,7 +145,7 @@ final class KubernetesCommandRouter {
     var parsed = call.asCommandLineList().getLast().getParseResult();
     try (var client = given.cluster().connect()) {
       var pods = new AgentPodClient(client);
-      var forwarded = CommandInPod.of(call, in);
+      var forwarded = PodExecCommand.of(call, in);
       var namespace = client.fabric8().getNamespace();
       if (name.matches("get|describe") && namespace != null && lacksNamespace(parsed)) {
         forwarded.addOption("--namespace=" + namespace);
@@ -180,7 +180,7 @@ final class KubernetesCommandRouter {
         || words.equals(List.of("all"))) {
       return false;
     }
-    var selectors = ObjectSelector.parse(words, null);
+    var selectors = ResourceNameArgument.parse(words, null);
     return selectors.stream().anyMatch(each -> ObjectKindNames.isNamespaced(each.kind()))
         && selectors.stream().allMatch(each -> each.namespace() == null);
   }

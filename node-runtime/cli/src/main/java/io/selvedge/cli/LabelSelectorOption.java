@@ -21,7 +21,8 @@ final class LabelSelectorOption {
   private String selector = "";
 
   /** Returns the objects that match the selector. */
-  List<ListedObject> filter(ObjectLister lister, List<ListedObject> objects) {
+  List<ResourceDisplayRow> filter(
+      GetCommandResourceLister lister, List<ResourceDisplayRow> objects) {
     if (selector.isEmpty()) {
       return objects;
     }
@@ -35,7 +36,9 @@ final class LabelSelectorOption {
         lister.declared().stream()
             .collect(
                 Collectors.toMap(
-                    ListedObject::reference, each -> each.metadata().labels(), (one, _) -> one));
+                    ResourceDisplayRow::reference,
+                    each -> each.metadata().labels(),
+                    (one, _) -> one));
     return objects.stream()
         .filter(object ->
             object

@@ -21,7 +21,7 @@ final class ManifestSourceOptions {
               + " (default: /etc/selvedge/node.conf).")
   private @Nullable Path config;
 
-  @Mixin private LabSelector lab = Selvedge.extension().labSelector();
+  @Mixin private LabSelectionOptions lab = Selvedge.extension().labSelector();
 
   boolean isSpecified() {
     return config != null || lab.isGiven();

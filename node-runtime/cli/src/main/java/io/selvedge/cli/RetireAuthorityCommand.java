@@ -10,7 +10,7 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +98,8 @@ final class RetireAuthorityCommand extends CliCommand {
                       ? "no authority would be left to admit or revoke nodes"
                       : ("%d nodes have no admission record (grant) from another authority and"
                               + " would lose their tunnels (%s)")
-                          .formatted(orphaned.size(), Texts.first(orphaned, MAX_LISTED_NODES))));
+                          .formatted(
+                              orphaned.size(), TextFormatting.first(orphaned, MAX_LISTED_NODES))));
     }
   }
 }

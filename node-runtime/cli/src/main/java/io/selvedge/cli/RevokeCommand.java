@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
-import io.selvedge.actors.publication.ProvisionalRevocation;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.actors.publication.OfflineRevocationSigner;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.node.LocalRevokeCommand;
 import io.selvedge.cli.node.NodeSocketClient;
@@ -15,10 +15,10 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.NodeInventory;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Role;
 import io.selvedge.node.RevocationReceiver;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -131,7 +131,8 @@ final class RevokeCommand extends CliCommand {
 
   private int prepare(Path file, NodeEnrollment enrollment, List<SignedRecord> records, String name)
       throws IOException {
-    var keys = new RegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
+    var keys =
+        new NodeKeyRegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
     var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
     if (revocation == null) {
       throw CommandException.notFound(
@@ -163,7 +164,8 @@ final class RevokeCommand extends CliCommand {
     for (var record : records) {
       var grant = grantIn(record);
       if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
-        return ProvisionalRevocation.sign(enrollment.authority().signer(), record.subject(), grant);
+        return OfflineRevocationSigner.sign(
+            enrollment.authority().signer(), record.subject(), grant);
       }
     }
     return null;
@@ -193,7 +195,7 @@ final class RevokeCommand extends CliCommand {
         : null;
   }
 
-  private record Target(String name, Set<Role> roles) {}
+  private record Target(String name, Set<NodeRole> roles) {}
 
   /**
    * Searches the grants first, because reading the manifests of a large fabric takes many seconds.
@@ -222,12 +224,12 @@ final class RevokeCommand extends CliCommand {
 
   private static List<String> nextSteps(Target node) {
     var nextSteps = new ArrayList<String>();
-    if (node.roles().contains(Role.CLOUD)) {
+    if (node.roles().contains(NodeRole.CLOUD)) {
       nextSteps.add(
           "the revoked node also had the authority's key; if that key may be compromised, replace"
               + " the authority (see docs/how-to/back-up-and-restore.md)");
     }
-    if (node.roles().contains(Role.CONNECTOR)) {
+    if (node.roles().contains(NodeRole.CONNECTOR)) {
       nextSteps.add(
           "the revoked node was a connector; edges without another connector cannot reach the cloud"
               + " and receive the revocation only from neighboring nodes");

@@ -16,7 +16,7 @@ import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.node.PingCommand;
 import io.selvedge.cli.node.ResolveCommand;
-import io.selvedge.cli.node.ServiceCommand;
+import io.selvedge.cli.node.ServiceEndpointsCommand;
 import io.selvedge.cli.node.WhyNotCommand;
 import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Files;
@@ -69,16 +69,16 @@ public final class Selvedge {
   /** The commands that work on the host on which they are started. */
   static final List<String> HOST_COMMANDS = List.of("node", "join", "enroll");
 
-  private static CliExtension extension = new CliExtension() {};
+  private static DevToolsCliExtension extension = new DevToolsCliExtension() {};
 
   private Selvedge() {}
 
   /** Installs the extension for this JVM. Call this method before any command is created. */
-  public static void extend(CliExtension installed) {
+  public static void extend(DevToolsCliExtension installed) {
     extension = installed;
   }
 
-  static CliExtension extension() {
+  static DevToolsCliExtension extension() {
     return extension;
   }
 
@@ -172,14 +172,14 @@ public final class Selvedge {
 
   private static Object createCommand(String name) {
     return switch (name) {
-      case "apply" -> new AbstractRolloutCommand.Apply();
+      case "apply" -> new AbstractManifestChangeCommand.Apply();
       case "authority" -> new AuthorityCommand();
       case "clean-nodes" -> new CleanNodesCommand();
       case "cluster" -> new ClusterSetCommand();
       case "completion" -> new CompletionCommand();
       case "connectivity" -> new ConnectivityCommand();
       case "console" -> new ConsoleCommand();
-      case "delete" -> new AbstractRolloutCommand.Delete();
+      case "delete" -> new AbstractManifestChangeCommand.Delete();
       case "describe" -> new DescribeCommand();
       case "diff" -> new DiffCommand();
       case "doctor" -> new DoctorCommand(new AuthorityClient());
@@ -194,9 +194,9 @@ public final class Selvedge {
       case "revoke" -> new RevokeCommand();
       case "resolve" -> new ResolveCommand(new AuthorityClient());
       case "dns-log" -> new DnsLogCommand();
-      case "service" -> new ServiceCommand(new AuthorityClient());
+      case "service" -> new ServiceEndpointsCommand(new AuthorityClient());
       case "status" -> new StatusCommand();
-      case "cds-train" -> new CdsTrainCommand();
+      case "cds-train" -> new ClassDataSharingTrainCommand();
       case "validate" -> new ValidateCommand();
       case "why-not" -> new WhyNotCommand(new AuthorityClient());
       case "backup" -> new PodBackupCommand.Backup();

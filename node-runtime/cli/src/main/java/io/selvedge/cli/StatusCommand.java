@@ -20,7 +20,7 @@ import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.PolicySummary;
+import io.selvedge.node.diagnostics.PolicyEnforcementSummary;
 import io.selvedge.node.diagnostics.RequestUri;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -200,7 +200,7 @@ final class StatusCommand extends CliCommand {
                 services.toSummary("services", ""))
             .filter(table -> !table.isEmpty())
             .collect(Collectors.joining("\n"));
-    var policies = new LinkedHashMap<String, PolicySummary>();
+    var policies = new LinkedHashMap<String, PolicyEnforcementSummary>();
     for (var node : status.nodes()) {
       if (node.measured().networkPolicy() != null) {
         policies.put(node.name(), node.measured().networkPolicy());

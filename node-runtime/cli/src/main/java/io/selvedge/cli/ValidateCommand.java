@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.apply.ManifestValidationResult;
 import io.selvedge.apply.ProposedManifestChange;
-import io.selvedge.apply.ValidationResult;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ExitCode;
@@ -42,13 +42,14 @@ final class ValidateCommand extends CliCommand {
     return (validation.errors().isEmpty() ? ExitCode.DONE : ExitCode.FAILED).code();
   }
 
-  private ValidationResult validation() throws IOException {
+  private ManifestValidationResult validation() throws IOException {
     var path = pathArgument.get();
     if (path == null) {
-      return ValidationResult.of(manifests.location());
+      return ManifestValidationResult.of(manifests.location());
     }
     return manifests.isSpecified()
-        ? ValidationResult.of(ProposedManifestChange.preview(manifests.location(), path, null))
-        : ValidationResult.standalone(path);
+        ? ManifestValidationResult.of(
+            ProposedManifestChange.preview(manifests.location(), path, null))
+        : ManifestValidationResult.standalone(path);
   }
 }

@@ -11,7 +11,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.node.diagnostics.RequestUri;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -97,10 +97,10 @@ class AuthorityClientTest {
         "selvedge.node { name = edge1, data-dir = \"%s\", enrollment = x }".formatted(data));
   }
 
-  private LineServer startServer(String name) throws IOException {
+  private LineProtocolServer startServer(String name) throws IOException {
     var answer = "{\"status\":200,\"body\":{\"node\":\"%s\"}}".formatted(name);
-    return LineServer.open(
-        directory.resolve(name + "/node.sock"), LineServer.Handler.of(_ -> answer));
+    return LineProtocolServer.open(
+        directory.resolve(name + "/node.sock"), LineProtocolServer.Handler.of(_ -> answer));
   }
 
   private static @Nullable Object queriedNode(Path installed, String... args) throws IOException {

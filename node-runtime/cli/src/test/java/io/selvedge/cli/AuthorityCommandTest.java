@@ -5,37 +5,37 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.authority.AckedCommandCache;
+import io.selvedge.actors.authority.AckedDesiredStateCache;
 import io.selvedge.actors.authority.InMemoryAuthority;
-import io.selvedge.actors.authority.IntentCommandRouter;
-import io.selvedge.actors.authority.IntentCommandRouterCache;
+import io.selvedge.actors.authority.IntentToCommandsTranslator;
+import io.selvedge.actors.authority.IntentTranslationCache;
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.files.ClusterSetStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.OfflineRootKey;
-import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
@@ -43,7 +43,7 @@ import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -122,13 +122,13 @@ class AuthorityCommandTest {
     stored.add(
         signer(authority)
             .sign(
-                new Subject(CLUSTER, "key:" + key.hex()),
-                new Scope.Fabric(),
+                new RecordSubjectId(CLUSTER, "key:" + key.hex()),
+                new ReplicationScope.Fabric(),
                 new RecordVersion(1, 1_000),
                 Revocation.ofNode(
                     key,
                     new Revocation.RevokedKeyOwner(
-                        new Subject(CLUSTER, "uid-3"),
+                        new RecordSubjectId(CLUSTER, "uid-3"),
                         "edge3",
                         IpAddress.parse("100.64.200.3"),
                         IkeKeys.generate(RANDOM).ikeKey()))));
@@ -136,7 +136,7 @@ class AuthorityCommandTest {
 
     rebuild("first", "connector-later");
 
-    var registered = new RegistrationStore(directory.resolve("first")).read();
+    var registered = new NodeKeyRegistrationStore(directory.resolve("first")).read();
     assertThat(registered.revoked()).containsExactly("edge3");
     assertThat(registered.byNode()).containsOnlyKeys("cloud1", "edge1", "edge2");
   }
@@ -292,9 +292,9 @@ class AuthorityCommandTest {
         .hasLineCount(1);
   }
 
-  private View view(String node) throws IOException {
+  private TrustedFabricView view(String node) throws IOException {
     var records = RecordBundleFile.read(directory.resolve(node).resolve("enrollment/records"));
-    return View.of(
+    return TrustedFabricView.of(
         records.stream().flatMap(record -> record.decode().stream()).toList(), root.recordKey());
   }
 
@@ -303,7 +303,10 @@ class AuthorityCommandTest {
     var keys = new TreeMap<String, NodeKeys>();
     int number = 0;
     for (var name : nodes.keySet()) {
-      var roles = name.equals("cloud1") ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
+      var roles =
+          name.equals("cloud1")
+              ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR)
+              : List.of(NodeRole.EDGE);
       desiredNodes.put(
           name,
           new NodeIntent(
@@ -316,7 +319,7 @@ class AuthorityCommandTest {
               cidrs("10.244.%d.0/24".formatted(number++)),
               List.of(),
               new TreeSet<>(),
-              CloudToEdgeAccess.PODS_ONLY,
+              CloudToEdgeAccessSettings.PODS_ONLY,
               0));
       var ike = IkeKeys.generate(RANDOM).ikeKey();
       keys.put(name, new NodeKeys(keysOf(name).recordKey(), ike));
@@ -331,12 +334,12 @@ class AuthorityCommandTest {
             connectors,
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var router =
-        new IntentCommandRouter(
+        new IntentToCommandsTranslator(
             new Intent(
                 fabric,
                 desiredNodes,
@@ -346,7 +349,7 @@ class AuthorityCommandTest {
                 PolicyIntent.EMPTY),
             keys,
             new TreeSet<>(),
-            new IntentCommandRouterCache());
+            new IntentTranslationCache());
     var host = new InMemoryAuthority(CLUSTER, signer(authority), RANDOM);
     router
         .fabricCommands(FabricInventorySnapshot.EMPTY, cidrs(), Bytes.of(new byte[32]))
@@ -354,7 +357,7 @@ class AuthorityCommandTest {
         .forEach(host::send);
     host.settle();
     router
-        .route(host.directory().orElseThrow(), new AckedCommandCache())
+        .route(host.directory().orElseThrow(), new AckedDesiredStateCache())
         .outgoing()
         .forEach(host::send);
     host.settle();
@@ -374,8 +377,8 @@ class AuthorityCommandTest {
     return Objects.requireNonNull(nodes.get(name));
   }
 
-  private static Scope scope(String name) {
-    return new Scope.OfNode(new Subject(CLUSTER, name));
+  private static ReplicationScope scope(String name) {
+    return new ReplicationScope.OfNode(new RecordSubjectId(CLUSTER, name));
   }
 
   private static SortedSet<Cidr> cidrs(String... texts) {

@@ -7,23 +7,23 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.actors.audit.MemoryAuditTrail;
-import io.selvedge.api.AuditApi;
+import io.selvedge.api.AuthorityApiHandler;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.cli.node.LazySubcommands;
 import io.selvedge.cli.node.NodeMain;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
+import io.selvedge.driver.ipsec.ActiveEspBackend;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.ObservedFabric;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -47,20 +47,22 @@ class AuthorityCommandsTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
   private Function<String[], CommandLine> commandLine = Selvedge::commandLine;
-  private LineServer socket;
+  private LineProtocolServer socket;
 
   @BeforeEach
   void open() throws IOException {
     open(
-        new AuditApi(
+        new AuthorityApiHandler(
             history.trail(),
             InstantSource.fixed(SampleAuditHistory.END),
             SampleAuditHistory::liveStatus,
             SampleAuditHistory::diagnosticsReply));
   }
 
-  private void open(AuditApi api) throws IOException {
-    socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(api::line));
+  private void open(AuthorityApiHandler api) throws IOException {
+    socket =
+        LineProtocolServer.open(
+            directory.resolve("node.sock"), LineProtocolServer.Handler.of(api::line));
   }
 
   @AfterEach
@@ -76,7 +78,9 @@ class AuthorityCommandsTest {
     socket.close();
     var answer =
         "{\"status\":200,\"body\":{\"entries\":[],\"expiredUntil\":\"2025-06-15T12:00:00Z\"}}";
-    socket = LineServer.open(directory.resolve("node.sock"), LineServer.Handler.of(_ -> answer));
+    socket =
+        LineProtocolServer.open(
+            directory.resolve("node.sock"), LineProtocolServer.Handler.of(_ -> answer));
 
     assertThat(run("history", "edge1", "edge2")).isZero();
     assertThat(err.toString()).contains("the history is incomplete", "2025-06-1");
@@ -172,19 +176,19 @@ class AuthorityCommandsTest {
     var status =
         new NodeStatusBuilder(
                 "edge7",
-                new StatusRegistry(),
+                new NodeStatusRegistry(),
                 new DriverOperationCounter(),
                 () -> Duration.ZERO,
                 () -> null,
-                () -> new EspSelection(EspBackend.AUTO, null),
+                () -> new ActiveEspBackend(EspBackend.AUTO, null),
                 Map::of)
             .json();
     var error = "{\"error\":\"this node does not run the authority\"}";
     socket.close();
     socket =
-        LineServer.open(
+        LineProtocolServer.open(
             directory.resolve("node.sock"),
-            LineServer.Handler.of(line -> line.equals("status") ? status : error));
+            LineProtocolServer.Handler.of(line -> line.equals("status") ? status : error));
 
     assertThat(run("status")).isZero();
     assertThat(out.toString()).containsPattern("NODE +HEALTH.*\nedge7 ");
@@ -195,7 +199,7 @@ class AuthorityCommandsTest {
   void failsInsteadOfShowingEmptyFabricWhileHistoryLoads() throws IOException {
     socket.close();
     var api =
-        new AuditApi(
+        new AuthorityApiHandler(
             new MemoryAuditTrail(),
             InstantSource.fixed(SampleAuditHistory.END),
             () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
@@ -212,9 +216,9 @@ class AuthorityCommandsTest {
   void statusWaitsUntilAuditLogListsEveryNode() throws IOException {
     for (var node : List.of("edge1", "cloud1")) {
       socket.close();
-      var health = new ObservedFabric().add(node, node, HealthInputs.Trait.EDGE).health();
+      var health = new ObservedFabric().add(node, node, HealthModelInputs.Trait.EDGE).health();
       open(
-          new AuditApi(
+          new AuthorityApiHandler(
               history.trail(),
               InstantSource.fixed(SampleAuditHistory.END),
               SampleAuditHistory::liveStatus,

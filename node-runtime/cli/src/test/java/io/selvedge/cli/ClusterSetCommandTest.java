@@ -4,11 +4,11 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.authority.clusterset.ClusterSetMembershipVersion;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
-import io.selvedge.authority.clusterset.MembershipVersion;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.DirectoryLock;
@@ -141,7 +141,7 @@ class ClusterSetCommandTest {
             false,
             new TreeSet<>(),
             false,
-            new MembershipVersion(1, false));
+            new ClusterSetMembershipVersion(1, false));
     store.update(_ ->
         new ClusterSetState(
                 new TreeMap<>(),
@@ -185,7 +185,7 @@ class ClusterSetCommandTest {
             false,
             new TreeSet<>(List.of(earlier)),
             false,
-            new MembershipVersion(1, false));
+            new ClusterSetMembershipVersion(1, false));
     store.update(state -> state.with(member).withHostedCidrs(member.retainedCidrs()));
 
     run(ExitCode.DONE, "cluster release shanghai" + config);

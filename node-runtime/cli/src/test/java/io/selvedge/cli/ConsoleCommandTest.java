@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.selvedge.console.ConsoleServer;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -89,8 +89,9 @@ class ConsoleCommandTest {
   private String run(String link, int exitCode, String... options) throws IOException {
     var socket = directory.resolve("node.sock");
     var handler =
-        LineServer.Handler.of(line -> line.equals(ConsoleServer.LINK_REQUEST) ? link : "{}");
-    try (var _ = LineServer.open(socket, handler)) {
+        LineProtocolServer.Handler.of(
+            line -> line.equals(ConsoleServer.LINK_REQUEST) ? link : "{}");
+    try (var _ = LineProtocolServer.open(socket, handler)) {
       var arguments =
           Stream.concat(
                   Stream.of("console", "--no-browser", "--socket", socket.toString()),

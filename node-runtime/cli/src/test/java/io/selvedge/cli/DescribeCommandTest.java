@@ -44,7 +44,7 @@ class DescribeCommandTest {
 
   @Test
   void selectsASharedCommunityByTheNameThatGetPrints() {
-    var selector = ObjectSelector.parse(List.of("community/beijing/line"), null).getFirst();
+    var selector = ResourceNameArgument.parse(List.of("community/beijing/line"), null).getFirst();
 
     assertThat(selector.matches("Community", "beijing/line")).isTrue();
     assertThat(selector.matches("Community", "line")).isFalse();

@@ -25,8 +25,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply;
 import io.selvedge.node.diagnostics.DnsResolveReply;
-import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.PingReply;
 import io.selvedge.node.diagnostics.ServiceEndpointsReply;
@@ -63,7 +63,7 @@ class GeneratedSchemasTest {
   @CsvSource({
     "edge, certificates, cli.node.CertCommand$Output",
     "edge, checks, node.diagnostics.FabricHealth",
-    "edge, explain, node.diagnostics.ExplainReply",
+    "edge, explain, node.diagnostics.ConnectivityExplanationReply",
     "edge, ping, node.diagnostics.PingReply",
     "edge, queries, node.diagnostics.DnsLogReply$Entry",
     "edge, resolve, node.diagnostics.DnsResolveReply",
@@ -73,7 +73,7 @@ class GeneratedSchemasTest {
     "cli, cluster-membership, cli.ClusterSetSubcommand$Output",
     "cli, cluster-token, cli.ClusterSetInviteCommand$Output",
     "cli, connectivity, cli.connectivity.ConnectivityReportFormatter$Output",
-    "cli, console, console.ConsoleLink",
+    "cli, console, console.ConsoleLoginLink",
     "cli, describe, cli.DescribeCommand$Output",
     "cli, get, cli.GetCommand$Output",
     "cli, diff, cli.DiffOutput",
@@ -101,7 +101,7 @@ class GeneratedSchemasTest {
             .buildMultipleSchemaDefinitions();
     List.of(
             ApiResponse.Failure.class,
-            ExplainReply.class,
+            ConnectivityExplanationReply.class,
             FabricHealth.class,
             HistoryReply.class,
             PingReply.class,

@@ -7,25 +7,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.audit.AuditEvent;
 import io.selvedge.actors.audit.AuditEventFactory;
 import io.selvedge.actors.audit.MemoryAuditTrail;
-import io.selvedge.api.AuditApi;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.AuthorityApiHandler;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.apply.DemoCloudNode;
 import io.selvedge.authority.RecordedOutagesView;
 import io.selvedge.console.ConsoleHealthView;
 import io.selvedge.kube.status.HealthConditionsView;
 import io.selvedge.model.HealthChange;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.FabricProblem;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeHealth.State;
 import io.selvedge.node.diagnostics.NodeObservation;
@@ -34,7 +34,7 @@ import io.selvedge.node.metrics.HealthMetricsView;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -92,7 +92,8 @@ class HealthViewsProperties {
         var site = edge && node < size - 1 ? "site" + random.nextInt(3) : name(node);
         sites.add(site);
         replies.add(name(node), site, edge ? Trait.EDGE : Trait.CONNECTOR);
-        record(events.declared(node, name(node), site, edge ? Role.EDGE : Role.CONNECTOR, 0));
+        record(
+            events.declared(node, name(node), site, edge ? NodeRole.EDGE : NodeRole.CONNECTOR, 0));
         report(node, HealthChange.Level.HEALTHY, "", 1);
         for (int peer = 0; peer < node; peer++) {
           if (peer < connectors || random.nextBoolean()) {
@@ -213,7 +214,8 @@ class HealthViewsProperties {
     var fleet = fleet(seed, faults);
 
     var live = fleet.replies.health();
-    var past = EvaluatedStatus.of(fleet.trail.statusAt(NOW), Time.PAST, fleet::diagnose).health();
+    var past =
+        FabricStatusWithHealth.of(fleet.trail.statusAt(NOW), Time.PAST, fleet::diagnose).health();
 
     assertThat(states(past)).isEqualTo(states(live));
     assertThat(messages(past)).isEqualTo(messages(live));
@@ -227,7 +229,8 @@ class HealthViewsProperties {
     var fleet = fleet(seed, faults);
     var expected = fleet.replies.health();
     var states = states(expected);
-    var evaluated = EvaluatedStatus.of(fleet.trail.status(NOW), Time.PRESENT, fleet::diagnose);
+    var evaluated =
+        FabricStatusWithHealth.of(fleet.trail.status(NOW), Time.PRESENT, fleet::diagnose);
 
     checkCommands(fleet, expected);
 
@@ -265,13 +268,13 @@ class HealthViewsProperties {
     var directory = Files.createTempDirectory("views");
     var node = DemoCloudNode.create(directory);
     var api =
-        new AuditApi(
+        new AuthorityApiHandler(
             fleet.trail,
             InstantSource.fixed(NOW),
             () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
             fleet::diagnose);
     Files.createDirectories(node.socket().getParent());
-    try (var _ = LineServer.open(node.socket(), LineServer.Handler.of(api::line))) {
+    try (var _ = LineProtocolServer.open(node.socket(), LineProtocolServer.Handler.of(api::line))) {
       var problems = expected.allProblems().stream().map(each -> "! " + each.message()).toList();
       for (var command :
           List.of("doctor", "status", "status --at " + NOW.minusSeconds(1), "get nodes")) {

@@ -9,10 +9,10 @@ import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.JoinListener;
+import io.selvedge.enrollment.JoinHttpsServer;
 import io.selvedge.enrollment.ServiceAccountJoinValidator;
 import io.selvedge.join.Invitation;
 import io.selvedge.membership.TlsContexts;
@@ -55,7 +55,7 @@ class InviteCommandTest {
   @TempDir Path temp;
   private final CountDownLatch firstPublished = new CountDownLatch(1);
   private @Nullable Thread authority;
-  private JoinListener listener;
+  private JoinHttpsServer listener;
 
   @BeforeEach
   void createFabric() throws IOException, InterruptedException {
@@ -84,7 +84,7 @@ class InviteCommandTest {
     firstPublished.await();
     listener =
         Objects.requireNonNull(
-            JoinListener.open(
+            JoinHttpsServer.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TlsContexts.of(TlsStores.in(temp.resolve("cloud1"))),
                 CloudNodeOptions.enrollment(LocalAuthorityPaths.of(temp.resolve("node.conf"))),
@@ -186,13 +186,13 @@ class InviteCommandTest {
         new AuthorityDirectories(
             temp.resolve("intent"), directory.registrations(), directory.path());
     var journal = JournalSettings.parse("h2", "", directory.path());
-    RegistrationStore.Snapshot before = null;
+    NodeKeyRegistrationStore.Snapshot before = null;
     try (var store =
         FileRecordStore.open(
             temp.resolve("data/records"), new SecureRandom(), new RecordVerifier())) {
       store.append(NodeIdentity.load(temp.resolve("cloud1")).records());
       while (true) {
-        var now = new RegistrationStore(directory.registrations()).read();
+        var now = new NodeKeyRegistrationStore(directory.registrations()).read();
         if (!now.equals(before)
             && OfflineAuthorityRunner.run(directories, journal, new TreeSet<>(), true)
                 instanceof Enrolled enrolled) {

@@ -8,14 +8,14 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.apply.DemoCloudNode;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.node.testing.JsonSchemas;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -82,7 +82,7 @@ class ManifestsCommandsTest {
   @TempDir private Path directory;
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
-  private LineServer socket;
+  private LineProtocolServer socket;
 
   @BeforeAll
   static void enroll() throws IOException {
@@ -92,7 +92,9 @@ class ManifestsCommandsTest {
   @BeforeEach
   void open() throws IOException {
     demo.reset();
-    socket = LineServer.open(demo.socket(), LineServer.Handler.of(ManifestsCommandsTest::answer));
+    socket =
+        LineProtocolServer.open(
+            demo.socket(), LineProtocolServer.Handler.of(ManifestsCommandsTest::answer));
   }
 
   @AfterEach
@@ -544,7 +546,7 @@ class ManifestsCommandsTest {
         (IntentSourceReadResult.Snapshot) new ManifestDirectoryReader(demo.manifests()).declared();
     var lastGood = demo.directory().resolve("authority/last-good-manifests");
     var reading = new EffectiveIntentBuilder(lastGood, _ -> List.of()).preview("", declared);
-    return IntentHash.of(((IntentResult.Loaded) reading).good());
+    return IntentHash.of(((IntentLoadResult.Loaded) reading).good());
   }
 
   private int run(String... args) {

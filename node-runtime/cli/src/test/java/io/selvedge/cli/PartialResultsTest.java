@@ -5,7 +5,7 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.jr.ob.JSON;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -98,7 +98,7 @@ class PartialResultsTest {
   private int run(String typed) throws IOException {
     var socket = directory.resolve("node.sock");
     var words = (typed + " --socket " + socket).split(" ");
-    try (var _ = LineServer.open(socket, LineServer.Handler.of(this::answer))) {
+    try (var _ = LineProtocolServer.open(socket, LineProtocolServer.Handler.of(this::answer))) {
       return Selvedge.commandLine(words)
           .setOut(new PrintWriter(screen))
           .setErr(new PrintWriter(screen))

@@ -8,30 +8,30 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
-import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Subject;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.ReplicaEffect;
-import io.selvedge.replication.node.ReplicaInput;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
+import io.selvedge.replication.node.ReplicationEffect;
+import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordVerifier;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -75,9 +75,9 @@ final class RunbookFabric implements AutoCloseable {
     final NodeSettings settings;
     final NodeIdentity identity;
     final FileRecordStore file;
-    final RecordReplica node;
-    private @Nullable View planned;
-    private Set<Subject> tunnels = Set.of();
+    final RecordReplicationStateMachine node;
+    private @Nullable TrustedFabricView planned;
+    private Set<RecordSubjectId> tunnels = Set.of();
 
     RunningNode(Path config, Random random) throws IOException {
       settings = NodeSettings.load(config);
@@ -85,8 +85,9 @@ final class RunbookFabric implements AutoCloseable {
       var verifier = new RecordVerifier();
       file = FileRecordStore.open(settings.dataDir().resolve("records"), random, verifier);
       node =
-          new RecordReplica(
-              new RecordReplica.Identity(identity.subject(), identity.signer(), identity.root()),
+          new RecordReplicationStateMachine(
+              new RecordReplicationStateMachine.Identity(
+                  identity.subject(), identity.signer(), identity.root()),
               new IndexedRecordSet(file.load().records()),
               new RecordVersion(1, 0),
               verifier,
@@ -96,12 +97,12 @@ final class RunbookFabric implements AutoCloseable {
     /**
      * Returns the planned peers. If the view has no fabric settings, the existing tunnels remain.
      */
-    Set<Subject> tunnels() {
+    Set<RecordSubjectId> tunnels() {
       var view = node.view();
       if (!Objects.equals(view, planned) && view.settings() != null) {
         planned = view;
         var defaults = settings.hostConfig(identity.grant().roles());
-        tunnels = Planner.plan(identity.subject(), view, defaults).peers().keySet();
+        tunnels = NodeNetworkPlanner.plan(identity.subject(), view, defaults).peers().keySet();
       }
       return tunnels;
     }
@@ -138,7 +139,7 @@ final class RunbookFabric implements AutoCloseable {
     cutOff.addAll(List.of(names));
   }
 
-  View view(String name) {
+  TrustedFabricView view(String name) {
     return running(name).node.view();
   }
 
@@ -158,17 +159,17 @@ final class RunbookFabric implements AutoCloseable {
         .as("the authority key of %s is revoked", name)
         .isFalse();
     var read = new ManifestDirectoryReader(directories.intent()).read();
-    assertThat(read).isInstanceOf(IntentResult.Loaded.class);
-    var intent = ((IntentResult.Loaded) read).intent();
-    var keys = new RegistrationStore(directories.registrations()).read().byNode();
+    assertThat(read).isInstanceOf(IntentLoadResult.Loaded.class);
+    var intent = ((IntentLoadResult.Loaded) read).intent();
+    var keys = new NodeKeyRegistrationStore(directories.registrations()).read().byNode();
     var cluster = intent.fabric().cluster();
     var modeCheck = new CloudNodeCountCheck(cluster, name, new TreeSet<>(List.of(name)));
-    try (var journal = Journal.open(settings.journal(), modeCheck);
+    try (var journal = JournalDatabase.open(settings.journal(), modeCheck);
         var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
       var reconciler = new IntentReconciler(entities, cluster, random);
       reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
       reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
-      var published = new ReplicaInput.RecordsPublished(reconciler.published());
+      var published = new ReplicationInputEvent.RecordsPublished(reconciler.published());
       store(running, running.node.on(published, now(), random));
     }
     gossip();
@@ -180,8 +181,9 @@ final class RunbookFabric implements AutoCloseable {
       ticks++;
       var inFlight = new ArrayDeque<Packet>();
       for (var running : runningNodes.values()) {
-        inFlight.addAll(on(running, new ReplicaInput.ReachablePeersChanged(reached(running))));
-        inFlight.addAll(on(running, new ReplicaInput.Tick()));
+        inFlight.addAll(
+            on(running, new ReplicationInputEvent.ReachablePeersChanged(reached(running))));
+        inFlight.addAll(on(running, new ReplicationInputEvent.Tick()));
       }
       while (!inFlight.isEmpty()) {
         var packet = inFlight.poll();
@@ -189,36 +191,36 @@ final class RunbookFabric implements AutoCloseable {
           if (address(to).equals(packet.to())
               && reached(packet.from()).contains(to.identity.subject())) {
             var from = address(packet.from());
-            inFlight.addAll(on(to, new ReplicaInput.Datagram(from, packet.datagram())));
+            inFlight.addAll(on(to, new ReplicationInputEvent.Datagram(from, packet.datagram())));
           }
         }
       }
     }
   }
 
-  private List<Packet> on(RunningNode running, ReplicaInput input) throws IOException {
+  private List<Packet> on(RunningNode running, ReplicationInputEvent input) throws IOException {
     var effects = running.node.on(input, now(), random);
     store(running, effects);
     return effects.stream()
-        .filter(ReplicaEffect.Send.class::isInstance)
-        .map(ReplicaEffect.Send.class::cast)
+        .filter(ReplicationEffect.Send.class::isInstance)
+        .map(ReplicationEffect.Send.class::cast)
         .map(send -> new Packet(running, send.to(), send.datagram()))
         .toList();
   }
 
-  private static void store(RunningNode running, Collection<ReplicaEffect> effects)
+  private static void store(RunningNode running, Collection<ReplicationEffect> effects)
       throws IOException {
     for (var effect : effects) {
-      if (effect instanceof ReplicaEffect.Store(var records)) {
+      if (effect instanceof ReplicationEffect.Store(var records)) {
         running.file.append(records);
-      } else if (effect instanceof ReplicaEffect.Delete(var records)) {
+      } else if (effect instanceof ReplicationEffect.Delete(var records)) {
         running.file.drop(records);
       }
     }
   }
 
-  private SortedSet<Subject> reached(RunningNode running) {
-    var reached = new TreeSet<Subject>();
+  private SortedSet<RecordSubjectId> reached(RunningNode running) {
+    var reached = new TreeSet<RecordSubjectId>();
     for (var other : runningNodes.values()) {
       boolean isCut =
           cutOff.contains(running.settings.name()) || cutOff.contains(other.settings.name());

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.postgres.PostgresExtension;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -393,13 +393,13 @@ class RunbooksTest {
 
   /** Returns a summary of each grant in the view of the given node, keyed by node name. */
   private SortedMap<String, String> granted(String node) {
-    View view = fabric.view(node);
+    TrustedFabricView view = fabric.view(node);
     return view.grants().entrySet().stream()
         .collect(
             Collectors.toMap(
                 each -> each.getValue().payload().name(),
                 each -> {
-                  Subject subject = each.getKey();
+                  RecordSubjectId subject = each.getKey();
                   var grant = each.getValue().payload();
                   return "%s %s %s %s"
                       .formatted(

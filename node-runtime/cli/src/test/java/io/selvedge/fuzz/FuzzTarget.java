@@ -3,7 +3,7 @@
 package io.selvedge.fuzz;
 
 import io.selvedge.actors.backup.BackupReader;
-import io.selvedge.api.AuditApi;
+import io.selvedge.api.AuthorityApiHandler;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.dns.message.DnsQuery;
 import io.selvedge.dns.message.DnsResponse;
@@ -12,8 +12,8 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.EncodedDnsAnswer;
 import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.message.ResourceRecord;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.dns.zone.LocalDnsZones;
-import io.selvedge.dns.zone.ZoneSettings;
 import io.selvedge.driver.pods.CriParsers;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.ConnectivityExplainerInputs;
@@ -32,13 +32,13 @@ import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.ReplicaInput;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
+import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.ReportCodec;
@@ -149,8 +149,8 @@ enum FuzzTarget {
   /** Shared fixtures for the fuzz targets that need more than the input bytes. */
   private static final class Fixtures {
     static final String PROCESS = "fuzz-" + ProcessHandle.current().pid();
-    static final AuditApi API =
-        new AuditApi(
+    static final AuthorityApiHandler API =
+        new AuthorityApiHandler(
             new SampleAuditHistory().trail(),
             InstantSource.fixed(SampleAuditHistory.END),
             SampleAuditHistory::liveStatus,
@@ -161,15 +161,15 @@ enum FuzzTarget {
             FABRIC.view(), FABRIC.plan(1), new TreeMap<>(), new TreeMap<>(), new TreeMap<>(), 0);
     static final LocalDnsZones ZONES =
         new LocalDnsZones(
-            new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
+            new DnsZoneSettings(DomainName.parse("cluster.local"), 30, List.of()),
             new ServiceDnsSnapshot(
                 TrustedServices.NONE,
                 FABRIC.view(),
                 FABRIC.plan(1),
                 Map.of(),
-                TrustedExports.NONE));
+                TrustedServiceExports.NONE));
     static final DnsResponseWriter WRITER = new DnsResponseWriter();
-    static final RecordReplica NODE = node();
+    static final RecordReplicationStateMachine NODE = node();
     static final RawViciServer DAEMON = RawViciServer.start(Path.of("target", PROCESS + ".vici"));
     static final Path LINES = lines();
     static final String CA_KEY =
@@ -199,14 +199,18 @@ enum FuzzTarget {
     }
 
     static void receiveLanAnnouncement(Bytes announcement) {
-      NODE.on(new ReplicaInput.AnnouncementReceived(announcement), Instant.EPOCH, new Random(1));
+      NODE.on(
+          new ReplicationInputEvent.AnnouncementReceived(announcement),
+          Instant.EPOCH,
+          new Random(1));
     }
 
-    private static RecordReplica node() {
+    private static RecordReplicationStateMachine node() {
       var identity = FABRIC.identity(1, Path.of("ike.key"));
       var node =
-          new RecordReplica(
-              new RecordReplica.Identity(identity.subject(), identity.signer(), identity.root()),
+          new RecordReplicationStateMachine(
+              new RecordReplicationStateMachine.Identity(
+                  identity.subject(), identity.signer(), identity.root()),
               new IndexedRecordSet(),
               new RecordVersion(1, 0),
               new RecordVerifier(),
@@ -218,7 +222,7 @@ enum FuzzTarget {
     private static Path lines() {
       var path = Path.of("target", PROCESS + ".lines");
       try {
-        LineServer.open(path, LineServer.Handler.of(API::line));
+        LineProtocolServer.open(path, LineProtocolServer.Handler.of(API::line));
         return path;
       } catch (IOException failure) {
         throw new UncheckedIOException(failure);

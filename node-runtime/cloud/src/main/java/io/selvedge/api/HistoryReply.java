@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import io.selvedge.actors.audit.AuditHistoryEntry;
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.actors.audit.HistoryEntry;
-import io.selvedge.actors.audit.SiteOutages;
+import io.selvedge.actors.audit.SiteOutageAuditLog;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
 import java.time.Instant;
@@ -66,7 +66,7 @@ public record HistoryReply(
    * @param outages returns the outages of a node, which explain the failures of its tunnels
    */
   static Entry entry(
-      HistoryEntry entry,
+      AuditHistoryEntry entry,
       UnaryOperator<String> names,
       Function<String, List<FabricStatus.NodeHealthPeriod>> outages) {
     var id = entry.entity().id();
@@ -106,7 +106,7 @@ public record HistoryReply(
 
   /** An outage starts when its last tunnel fails, so the other tunnels fail a little earlier. */
   private static boolean explains(FabricStatus.NodeHealthPeriod outage, Instant failure) {
-    return failure.isAfter(outage.since().minus(SiteOutages.DELAY))
+    return failure.isAfter(outage.since().minus(SiteOutageAuditLog.DELAY))
         && (outage.until() == null || failure.isBefore(outage.until()));
   }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
-import io.selvedge.actors.audit.AuditFact;
+import io.selvedge.actors.audit.AuditedStateFact;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StatusReply(
     Instant at,
-    AuditFact.@Nullable DeclaredFabricSettings fabric,
+    AuditedStateFact.@Nullable DeclaredFabricSettings fabric,
     List<Node> nodes,
     List<FabricStatus.Tunnel> tunnels,
     List<FabricStatus.Community> communities,
@@ -63,7 +63,7 @@ public record StatusReply(
       NodeObservation.Measurements measured,
       @Nullable Instant lastSeen) {}
 
-  static StatusReply of(EvaluatedStatus evaluated, InMemoryAuthorityStatus live) {
+  static StatusReply of(FabricStatusWithHealth evaluated, InMemoryAuthorityStatus live) {
     var status = evaluated.status();
     var nodes =
         status.nodes().stream()

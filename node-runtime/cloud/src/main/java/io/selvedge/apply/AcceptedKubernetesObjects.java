@@ -3,7 +3,7 @@
 package io.selvedge.apply;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.IntentSourceReadResult.Snapshot;
 import io.selvedge.intent.ManifestError;
@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** The Kubernetes objects that the authority last accepted, as the base of a predicted change. */
-record AcceptedKubernetesObjects(List<DeclaredObject> objects) {
+record AcceptedKubernetesObjects(List<DeclaredManifestObject> objects) {
   AcceptedKubernetesObjects {
     if (objects.isEmpty()) {
       throw CommandException.failed(

@@ -4,13 +4,13 @@ package io.selvedge.apply;
 
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
-import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.dryrun.FabricSnapshot;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
-import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -66,14 +66,14 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
    * authority saved.
    */
   EffectiveIntentBuilder effectiveIntent() {
-    return new EffectiveIntentBuilder(directories.lastGood(), caching(HostResolver.system()));
+    return new EffectiveIntentBuilder(directories.lastGood(), caching(HostnameResolver.system()));
   }
 
   /**
    * Returns a resolver that resolves each host name only once, so that a changed DNS answer does
    * not appear as part of a manifest change.
    */
-  private static HostResolver caching(HostResolver resolver) {
+  private static HostnameResolver caching(HostnameResolver resolver) {
     var known = new ConcurrentHashMap<String, List<IpAddress>>();
     return host -> {
       var cached = known.get(host);
@@ -90,12 +90,12 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
     return node.socket();
   }
 
-  RegistrationStore.Snapshot registered() throws IOException {
-    return new RegistrationStore(directories.registrations()).read();
+  NodeKeyRegistrationStore.Snapshot registered() throws IOException {
+    return new NodeKeyRegistrationStore(directories.registrations()).read();
   }
 
   /** Returns a snapshot of the fabric, built from the records that the node stores on disk. */
-  FabricSnapshot fabricSnapshot(RegistrationStore.Snapshot registered) throws IOException {
+  FabricSnapshot fabricSnapshot(NodeKeyRegistrationStore.Snapshot registered) throws IOException {
     var identity = NodeIdentity.load(node.enrollment());
     var stored = new ArrayList<>(identity.records());
     var records = node.dataDir().resolve("records");

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,8 +36,8 @@ final class ManifestEditSummary {
         .toList();
   }
 
-  private static Map<String, DeclaredObject> objects(IntentSourceReadResult declared) {
-    var objects = new LinkedHashMap<String, DeclaredObject>();
+  private static Map<String, DeclaredManifestObject> objects(IntentSourceReadResult declared) {
+    var objects = new LinkedHashMap<String, DeclaredManifestObject>();
     if (declared instanceof IntentSourceReadResult.Snapshot(var all, _)) {
       all.forEach(object -> objects.put(object.key(), object));
     }
@@ -45,7 +45,7 @@ final class ManifestEditSummary {
   }
 
   private static void note(
-      Map<String, List<String>> editsByFile, DeclaredObject object, String action) {
+      Map<String, List<String>> editsByFile, DeclaredManifestObject object, String action) {
     editsByFile
         .computeIfAbsent(object.location().file(), _ -> new ArrayList<>())
         .add(object.title() + " " + action);
@@ -53,7 +53,7 @@ final class ManifestEditSummary {
 
   private static String listed(List<String> all) {
     int more = all.size() - MAX_LISTED_OBJECTS;
-    var listed = Texts.first(all, MAX_LISTED_OBJECTS);
+    var listed = TextFormatting.first(all, MAX_LISTED_OBJECTS);
     return more > 0 ? "%s, and %d more".formatted(listed, more) : listed;
   }
 }

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.EnumNames;
@@ -30,7 +30,7 @@ public record ManifestObjectStatus(
     String file,
     int line,
     Acceptance acceptance,
-    @Nullable DeclaredObject effective) {
+    @Nullable DeclaredManifestObject effective) {
   /** Indicates whether the authority accepted the object as it is currently written. */
   public enum Acceptance {
     ACCEPTED,
@@ -53,7 +53,7 @@ public record ManifestObjectStatus(
   public static List<ManifestObjectStatus> of(LocalAuthorityPaths location) {
     if (location.directories().cluster() != null) {
       return location.effectiveIntent().accepted().stream()
-          .sorted(Comparator.comparing(DeclaredObject::key))
+          .sorted(Comparator.comparing(DeclaredManifestObject::key))
           .map(ManifestObjectStatus::fromKubernetes)
           .toList();
     }
@@ -63,14 +63,14 @@ public record ManifestObjectStatus(
     }
     var result = location.effectiveIntent().preview(manifests.name(), whole);
     var good =
-        result instanceof IntentResult.Loaded(_, _, var inEffect)
+        result instanceof IntentLoadResult.Loaded(_, _, var inEffect)
             ? inEffect
-            : LastGoodObjects.EMPTY;
+            : LastGoodManifestObjects.EMPTY;
     var objects = new TreeMap<String, ManifestObjectStatus>();
     good.objects()
         .forEach((key, kept) -> objects.put(key, fromLastGood(kept, kept.location().file())));
     for (var declared : whole.declarations()) {
-      if (declared instanceof DeclaredObject.OfLab) {
+      if (declared instanceof DeclaredManifestObject.OfLab) {
         continue;
       }
       var kept = good.objects().get(declared.key());
@@ -104,9 +104,9 @@ public record ManifestObjectStatus(
   }
 
   /** Returns whether an error refers to the object as a whole, or to a member of a Community. */
-  private static boolean hasError(DeclaredObject declared, List<ManifestError> errors) {
+  private static boolean hasError(DeclaredManifestObject declared, List<ManifestError> errors) {
     var locations = new HashSet<>(List.of(declared.location()));
-    if (declared instanceof DeclaredObject.OfCommunity community) {
+    if (declared instanceof DeclaredManifestObject.OfCommunity community) {
       community.members().forEach(member -> locations.add(member.location()));
     }
     return errors.stream()
@@ -120,27 +120,27 @@ public record ManifestObjectStatus(
         : this;
   }
 
-  private static ManifestObjectStatus fromKubernetes(DeclaredObject stored) {
+  private static ManifestObjectStatus fromKubernetes(DeclaredManifestObject stored) {
     var last = fromLastGood(stored, "");
     return last.acceptance() == Acceptance.REJECTED
         ? last
         : new ManifestObjectStatus(last.kind(), last.name(), "", 0, Acceptance.ACCEPTED, stored);
   }
 
-  private static ManifestObjectStatus fromLastGood(DeclaredObject last, String file) {
+  private static ManifestObjectStatus fromLastGood(DeclaredManifestObject last, String file) {
     return new ManifestObjectStatus(
         kind(last.title()),
         name(last.title()),
         file,
         0,
-        last instanceof DeclaredObject.OfPolicy policy && policy.isSubstitute()
+        last instanceof DeclaredManifestObject.OfPolicy policy && policy.isSubstitute()
             ? Acceptance.REJECTED
             : Acceptance.LAST_GOOD,
         last);
   }
 
   private static ManifestObjectStatus fromDeclaration(
-      DeclaredObject declared, boolean accepted, @Nullable DeclaredObject last) {
+      DeclaredManifestObject declared, boolean accepted, @Nullable DeclaredManifestObject last) {
     var location = declared.location();
     return new ManifestObjectStatus(
         kind(declared.title()),

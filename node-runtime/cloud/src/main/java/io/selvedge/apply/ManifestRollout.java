@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.apply;
 
-import io.selvedge.apply.RolloutObserver.DesiredStateStatus;
+import io.selvedge.apply.ManifestRolloutObserver.DesiredStateStatus;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -37,7 +37,7 @@ public final class ManifestRollout {
 
   private static final int MAX_LISTED_NODES = 10;
 
-  private final RolloutObserver observer;
+  private final ManifestRolloutObserver observer;
   private final Duration timeout;
   private final Duration pollInterval;
   private final PrintWriter progress;
@@ -49,12 +49,15 @@ public final class ManifestRollout {
    * @param timeout the longest time to wait; zero means do not wait
    * @param progress receives a line whenever the progress changes
    */
-  public ManifestRollout(RolloutObserver observer, Duration timeout, PrintWriter progress) {
+  public ManifestRollout(ManifestRolloutObserver observer, Duration timeout, PrintWriter progress) {
     this(observer, timeout, progress, POLL_INTERVAL);
   }
 
   ManifestRollout(
-      RolloutObserver observer, Duration timeout, PrintWriter progress, Duration pollInterval) {
+      ManifestRolloutObserver observer,
+      Duration timeout,
+      PrintWriter progress,
+      Duration pollInterval) {
     this.observer = observer;
     this.timeout = timeout;
     this.progress = progress;
@@ -83,7 +86,8 @@ public final class ManifestRollout {
     var forecast = proposal.forecast();
     Set<Problem> known =
         timeout.isPositive() ? Set.copyOf(observer.status().rejections()) : Set.of();
-    var pendingNodes = new PendingRolloutNodes(proposal.location().directories().pendingNodes());
+    var pendingNodes =
+        new PendingManifestRolloutNodes(proposal.location().directories().pendingNodes());
     var affected =
         forecast.affectedNodes().isEmpty() && proposal.edits().isEmpty()
             ? pendingNodes.nodes()
@@ -137,7 +141,7 @@ public final class ManifestRollout {
       var newProblems = new ArrayList<>(status.rejections());
       newProblems.removeIf(known::contains);
       if (status.desired().equals(changeId)) {
-        return Texts.of(newProblems);
+        return TextFormatting.of(newProblems);
       }
       if (newProblems.stream().anyMatch(proposal::isCauseOf)) {
         proposal.undo();
@@ -163,7 +167,7 @@ public final class ManifestRollout {
   }
 
   private void awaitNodes(
-      SortedSet<String> affected, PendingRolloutNodes pendingNodes, long deadline)
+      SortedSet<String> affected, PendingManifestRolloutNodes pendingNodes, long deadline)
       throws IOException, InterruptedException {
     int goodPolls = 0;
     while (!affected.isEmpty()) {
@@ -222,7 +226,7 @@ public final class ManifestRollout {
             .map(each ->
                 withReasons ? "%s (%s)".formatted(each.getKey(), each.getValue()) : each.getKey())
             .toList();
-    return Texts.abbreviate(names, MAX_LISTED_NODES);
+    return TextFormatting.abbreviate(names, MAX_LISTED_NODES);
   }
 
   /**

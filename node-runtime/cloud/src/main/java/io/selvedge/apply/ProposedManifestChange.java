@@ -5,8 +5,8 @@ package io.selvedge.apply;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.dryrun.DryRun;
 import io.selvedge.dryrun.DryRunResult;
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.directory.DirectorySnapshot;
@@ -40,8 +40,8 @@ public record ProposedManifestChange(
     LocalAuthorityPaths location,
     DirectorySnapshot before,
     ManifestChange change,
-    IntentResult current,
-    IntentResult proposed) {
+    IntentLoadResult current,
+    IntentLoadResult proposed) {
   /** The maximum number of errors to print. The first errors usually explain the rest. */
   private static final int MAX_LISTED_ERRORS = 20;
 
@@ -121,7 +121,7 @@ public record ProposedManifestChange(
     var kind = ObjectKindNames.canonical(parts[0]);
     if (kind != null
         && objects instanceof IntentSourceReadResult.Snapshot(var all, var rejections)) {
-      var key = DeclaredObject.key(kind, parts[parts.length - 1]);
+      var key = DeclaredManifestObject.key(kind, parts[parts.length - 1]);
       var rest = all.stream().filter(each -> !each.key().equals(key)).toList();
       if (rest.size() < all.size()) {
         return new IntentSourceReadResult.Snapshot(rest, rejections);
@@ -229,7 +229,7 @@ public record ProposedManifestChange(
     return changes;
   }
 
-  private static PersistentSortedMap<String, CommunityIntent> communities(IntentResult result) {
+  private static PersistentSortedMap<String, CommunityIntent> communities(IntentLoadResult result) {
     var intent = intent(result);
     return PersistentSortedMap.copyOf(intent == null ? new TreeMap<>() : intent.communities());
   }
@@ -241,7 +241,7 @@ public record ProposedManifestChange(
         .toList();
   }
 
-  private static Collection<NodeIntent> nodes(IntentResult result) {
+  private static Collection<NodeIntent> nodes(IntentLoadResult result) {
     var intent = intent(result);
     return intent == null ? List.of() : intent.nodes().values();
   }
@@ -261,7 +261,7 @@ public record ProposedManifestChange(
    *
    * @throws CommandException if the change is rejected
    */
-  public IntentResult.Loaded desired() throws IOException {
+  public IntentLoadResult.Loaded desired() throws IOException {
     var errors = errors();
     if (!errors.isEmpty()) {
       boolean onlyInOtherFiles = errors.stream().noneMatch(error -> change.touches(error.file()));
@@ -272,16 +272,16 @@ public record ProposedManifestChange(
                   lines(errors)));
     }
     return switch (proposed) {
-      case IntentResult.Unreadable(var reason) ->
+      case IntentLoadResult.Unreadable(var reason) ->
           throw CommandException.refused(
               "the change was rejected, because the authority would"
                   + " ignore the resulting manifests: "
                   + reason);
-      case IntentResult.Rejected(var before) ->
+      case IntentLoadResult.Rejected(var before) ->
           throw CommandException.refused(
               "the change cannot take effect until these existing errors are fixed:"
                   + lines(before));
-      case IntentResult.Loaded loaded -> loaded;
+      case IntentLoadResult.Loaded loaded -> loaded;
     };
   }
 
@@ -319,8 +319,8 @@ public record ProposedManifestChange(
         location.node()::hostConfig);
   }
 
-  private static @Nullable Intent intent(IntentResult result) {
-    return result instanceof IntentResult.Loaded(var intent, _, _) ? intent : null;
+  private static @Nullable Intent intent(IntentLoadResult result) {
+    return result instanceof IntentLoadResult.Loaded(var intent, _, _) ? intent : null;
   }
 
   /**

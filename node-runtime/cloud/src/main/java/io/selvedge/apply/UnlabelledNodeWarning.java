@@ -4,8 +4,8 @@ package io.selvedge.apply;
 
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Intent.NodeIntent;
-import io.selvedge.model.Role;
-import io.selvedge.model.Texts;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.TextFormatting;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -33,14 +33,15 @@ final class UnlabelledNodeWarning {
 
     return List.of(
         "these nodes have no %s label and are treated as cloud nodes: %s"
-            .formatted(NodeManifestParser.EDGE, Texts.abbreviate(names, MAX_LISTED_NODES)));
+            .formatted(
+                NodeManifestParser.EDGE, TextFormatting.abbreviate(names, MAX_LISTED_NODES)));
   }
 
   private static SortedSet<String> names(Collection<NodeIntent> nodes) {
     var names = new TreeSet<String>();
     nodes.stream()
-        .filter(node -> !node.roles().contains(Role.EDGE))
-        .filter(node -> !node.roles().contains(Role.CONNECTOR))
+        .filter(node -> !node.roles().contains(NodeRole.EDGE))
+        .filter(node -> !node.roles().contains(NodeRole.CONNECTOR))
         .forEach(node -> names.add(node.name()));
     return names;
   }

@@ -10,14 +10,14 @@ import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.audit.JournalPruningScheduler;
 import io.selvedge.actors.authority.EntityFactory;
-import io.selvedge.actors.behavior.ShardedEntities;
+import io.selvedge.actors.behavior.ShardedEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.api.AuditApi;
-import io.selvedge.api.AuthorityApi;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.AuthorityApiHandler;
+import io.selvedge.api.AuthorityHttpsServer;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordSigningKeyFile;
@@ -26,8 +26,8 @@ import io.selvedge.bootstrap.CloudNodeDiscoverySources;
 import io.selvedge.console.ConsoleDataSources;
 import io.selvedge.console.ConsoleServer;
 import io.selvedge.imports.DerivedServiceIpAllocator;
-import io.selvedge.intent.kubernetes.ObjectListener;
-import io.selvedge.kube.control.LoopClock;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
+import io.selvedge.kube.control.ControlLoopClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.membership.AkkaClusterComponent;
@@ -36,16 +36,16 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.report.ReportSink;
-import io.selvedge.node.status.StaleIntentReasons;
+import io.selvedge.node.report.AuditReportSink;
+import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -75,13 +75,13 @@ import org.slf4j.LoggerFactory;
  * node. On the node that reads the manifests, it also runs the {@link IntentController}. Only cloud
  * nodes load this class.
  */
-public final class CloudAuthority implements NodeAuthority {
+public final class CloudAuthority implements EmbeddedAuthority {
   private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
 
-  private final Journal journal;
-  private final ShardedEntities entities;
+  private final JournalDatabase journal;
+  private final ShardedEntityClient entities;
   private final AkkaClusterComponent component;
-  private final AuditApi audit;
+  private final AuthorityApiHandler audit;
   private final ConsoleServer console;
   private final Runnable auditReader;
 
@@ -91,10 +91,10 @@ public final class CloudAuthority implements NodeAuthority {
   private volatile BiConsumer<Map<String, Instant>, FabricHealth> revoker = (_, _) -> {};
 
   private CloudAuthority(
-      Journal journal,
-      ShardedEntities entities,
+      JournalDatabase journal,
+      ShardedEntityClient entities,
       AkkaClusterComponent component,
-      AuditApi audit,
+      AuthorityApiHandler audit,
       ConsoleServer console,
       Runnable auditReader,
       @Nullable IntentController controller) {
@@ -135,7 +135,7 @@ public final class CloudAuthority implements NodeAuthority {
    *     thread-safe
    * @param lastSeen supplies the time of each node's last response to this node, by node name; must
    *     be thread-safe
-   * @param diagnostics handles diagnostic queries, as described in {@link AuditApi}
+   * @param diagnostics handles diagnostic queries, as described in {@link AuthorityApiHandler}
    */
   public record ApiParameters(
       IpAddress address,
@@ -156,7 +156,7 @@ public final class CloudAuthority implements NodeAuthority {
       Parameters parameters,
       ClusterSetRecordLookup records,
       Consumer<List<SignedRecord>> publish,
-      ObjectListener objects)
+      KubernetesObjectListener objects)
       throws IOException {
     var signer =
         RecordSigningKeyFile.read(
@@ -167,16 +167,16 @@ public final class CloudAuthority implements NodeAuthority {
     var api = parameters.api();
     var tls = new ReloadingTlsContext(api.stores());
     try {
-      var journal = Journal.open(parameters.journal(), modeCheck);
+      var journal = JournalDatabase.open(parameters.journal(), modeCheck);
       var batcher = new RecordBatcher();
       batcher.addListener(publish);
-      var entities = new ShardedEntities(journal, cores, batcher::add);
+      var entities = new ShardedEntityClient(journal, cores, batcher::add);
       var progress = new AtomicReference<>(IntentController.Progress.NONE);
 
       Supplier<InMemoryAuthorityStatus> live =
           () -> liveStatus(api.lastSeen().get(), progress.get());
       var trail = new JdbcAuditTrail(journal.reads());
-      var audit = new AuditApi(trail, InstantSource.system(), live, api.diagnostics());
+      var audit = new AuthorityApiHandler(trail, InstantSource.system(), live, api.diagnostics());
       var status =
           parameters.directories() == null ? null : status(parameters.directories(), api, trail);
       var controller =
@@ -233,7 +233,7 @@ public final class CloudAuthority implements NodeAuthority {
               ConsoleServer.DEFAULT_PORT);
       Runnable auditReader =
           () ->
-              EvaluatedStatus.of(
+              FabricStatusWithHealth.of(
                   statusReader.current(Instant.now()), Time.PRESENT, api.diagnostics());
       var authority =
           new CloudAuthority(journal, entities, component, audit, console, auditReader, controller);
@@ -257,14 +257,17 @@ public final class CloudAuthority implements NodeAuthority {
 
   /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
   private static AkkaClusterComponent createEndpoints(
-      Parameters parameters, ReloadingTlsContext tls, AuditApi audit, Journal journal) {
+      Parameters parameters,
+      ReloadingTlsContext tls,
+      AuthorityApiHandler audit,
+      JournalDatabase journal) {
     var api = parameters.api();
     var bootstrap =
         new AkkaClusterBootstrap(
             new AkkaClusterBootstrap.ManagementEndpoint(api.address(), api.port(), tls),
             parameters.peers(),
             journal.membership()::claimForming);
-    return new AuthorityApi(
+    return new AuthorityHttpsServer(
             audit, bootstrap::routes, api.address(), api.port(), tls, api.isAuthorized())
         .and(bootstrap);
   }
@@ -282,11 +285,11 @@ public final class CloudAuthority implements NodeAuthority {
             cluster.access(),
             new KubeStatusWriter.NodeHealthSource(
                 api.diagnostics(), api.lastSeen(), trail::healthVersion),
-            LoopClock.SYSTEM);
+            ControlLoopClock.SYSTEM);
   }
 
   /** Returns the nodes that have a grant, without the health that only the audit log has. */
-  private static List<FabricStatus.Node> grantedNodes(View view) {
+  private static List<FabricStatus.Node> grantedNodes(TrustedFabricView view) {
     var now = Instant.now();
     return view.nodeGrants()
         .map(grant ->
@@ -294,13 +297,13 @@ public final class CloudAuthority implements NodeAuthority {
                 grant.name(),
                 grant.name(),
                 now,
-                Texts.of(grant.roles()),
+                TextFormatting.of(grant.roles()),
                 grant.site(),
                 grant.zone(),
                 grant.region(),
                 List.of(),
                 grant.fabricAddress().toString(),
-                Texts.of(grant.podCidrs()),
+                TextFormatting.of(grant.podCidrs()),
                 null,
                 null,
                 null))
@@ -328,8 +331,8 @@ public final class CloudAuthority implements NodeAuthority {
   }
 
   @Override
-  public ReportSink reports() {
-    var sink = new EntityReportSink(entities, InstantSource.system());
+  public AuditReportSink reports() {
+    var sink = new JournalingReportSink(entities, InstantSource.system());
     // Reject node reports while the entities publish the records that tunnels need. No report
     // is lost, because nodes resend rejected reports.
     return (node, message) ->
@@ -364,7 +367,7 @@ public final class CloudAuthority implements NodeAuthority {
   }
 
   @Override
-  public Optional<StaleIntentReasons> intentSource() {
+  public Optional<StaleDesiredStateReasons> intentSource() {
     return Optional.ofNullable(controller).map(IntentController::sourceState);
   }
 
@@ -411,7 +414,7 @@ public final class CloudAuthority implements NodeAuthority {
 
   /**
    * Returns the directory of the journal's database file if a failed write has closed that file, or
-   * null otherwise. See {@link Journal#closedFile}.
+   * null otherwise. See {@link JournalDatabase#closedFile}.
    */
   public @Nullable Path closedFile() {
     return journal.closedFile();

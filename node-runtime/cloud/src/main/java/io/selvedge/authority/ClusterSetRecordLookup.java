@@ -5,11 +5,11 @@ package io.selvedge.authority;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,11 +26,11 @@ import java.util.function.Supplier;
  *
  * @param view supplies the node's current view
  */
-public record ClusterSetRecordLookup(Supplier<View> view, RecordLookup lookup) {
+public record ClusterSetRecordLookup(Supplier<TrustedFabricView> view, RecordLookup lookup) {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
   /** Returns the trust bundle and the revocations that this cluster's profile embeds. */
-  public List<SignedRecord> trust(View current)
+  public List<SignedRecord> trust(TrustedFabricView current)
       throws InterruptedException, ExecutionException, TimeoutException {
     return LocalClusterProfileBuilder.trustRecords(
         current, signedBy(LocalClusterProfileBuilder.trustWriters(current)));
@@ -56,7 +56,8 @@ public record ClusterSetRecordLookup(Supplier<View> view, RecordLookup lookup) {
   List<SignedRecord> profiles(TrustedMemberCluster cluster)
       throws InterruptedException, ExecutionException, TimeoutException {
     return signedBy(cluster.authorities()).stream()
-        .filter(record -> record.scope().equals(new Scope.OfMemberCluster(cluster.name())))
+        .filter(
+            record -> record.scope().equals(new ReplicationScope.OfMemberCluster(cluster.name())))
         .toList();
   }
 

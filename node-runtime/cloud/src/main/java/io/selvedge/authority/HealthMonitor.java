@@ -6,21 +6,21 @@ import io.selvedge.actors.audit.AuditStatusReader;
 import io.selvedge.actors.audit.AuditUnavailableException;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditTrail;
-import io.selvedge.actors.audit.SiteOutages;
+import io.selvedge.actors.audit.SiteOutageAuditLog;
 import io.selvedge.actors.behavior.EntityClient;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.actors.site.SiteEvent.Status;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Intent;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.diagnostics.NodeHealth;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ record HealthMonitor(
     JdbcAuditTrail trail,
     AuditStatusReader audit,
     EntityClient entities,
-    Supplier<View> view,
+    Supplier<TrustedFabricView> view,
     Supplier<@Nullable Intent> intent,
     Function<DiagnosticsRequest, ApiResponse> diagnostics,
     BiConsumer<Map<String, Instant>, FabricHealth> revoker)
@@ -98,11 +98,12 @@ record HealthMonitor(
       status = read(now);
     } catch (AuditUnavailableException unavailable) {
       // The alerts must not depend on the database.
-      var _ = diagnostics.apply(new DiagnosticsRequest.Health(HealthInputs.NONE, Time.REFRESHED));
+      var _ =
+          diagnostics.apply(new DiagnosticsRequest.Health(HealthModelInputs.NONE, Time.REFRESHED));
       throw unavailable;
     }
     long pause = PAUSE_FACTOR * Duration.between(now, Instant.now()).toMillis();
-    var evaluated = EvaluatedStatus.of(status, Time.REFRESHED, diagnostics);
+    var evaluated = FabricStatusWithHealth.of(status, Time.REFRESHED, diagnostics);
 
     var recorded = trail.outages();
     var changes = outageChanges(evaluated, recorded, lost, now);
@@ -124,7 +125,7 @@ record HealthMonitor(
 
   /** Returns the commands that record which edges are offline. An edge must have connected once. */
   static List<CommandEnvelope> outageChanges(
-      EvaluatedStatus evaluated,
+      FabricStatusWithHealth evaluated,
       Map<String, Map<String, Instant>> recorded,
       Map<String, Instant> lost,
       Instant now) {
@@ -134,7 +135,7 @@ record HealthMonitor(
     for (var node : evaluated.status().nodes()) {
       var name = node.name();
       var health = evaluated.node(name);
-      if (health == null || !health.traits().contains(HealthInputs.Trait.EDGE)) {
+      if (health == null || !health.traits().contains(HealthModelInputs.Trait.EDGE)) {
         continue;
       }
       sites.computeIfAbsent(node.site(), _ -> new ArrayList<>()).add(name);
@@ -147,7 +148,7 @@ record HealthMonitor(
       }
     }
     lost.keySet().retainAll(offline);
-    return new SiteOutages(sites, recorded).changes(lost, reached, now);
+    return new SiteOutageAuditLog(sites, recorded).changes(lost, reached, now);
   }
 
   /** Reads the status, or only the connectors' tunnels if all tunnels do not fit into the heap. */

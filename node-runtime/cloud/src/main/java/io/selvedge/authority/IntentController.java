@@ -10,20 +10,20 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.directory.DirectoryWatcher;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.Capacity;
-import io.selvedge.node.status.StaleIntentReasons;
+import io.selvedge.node.status.CloudNodeLoad;
+import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -51,9 +51,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve
  * host names again. Each run takes the intent from the {@link IntentLoader}, runs a {@link
- * JournalLossCheck}, completes the intent with the {@link ServiceIntentEnricher} and the {@link
- * ClusterSetStoreSync}, sends it to the entities, and then runs the {@link PolicyPublisher}. The
- * work is done on a dedicated thread, which may block.
+ * JournalLossCheck}, completes the intent with the {@link DesiredServicesAugmenter} and the {@link
+ * ClusterSetStatePersister}, sends it to the entities, and then runs the {@link PolicyPublisher}.
+ * The work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
@@ -81,20 +81,20 @@ final class IntentController implements AutoCloseable {
   private final EntityFactory cores;
   private final IntentReconciler reconciler;
   private final JournalLossCheck lossCheck;
-  private final RegistrationStore registrations;
-  private final ClusterSetStoreSync clusterSet;
+  private final NodeKeyRegistrationStore registrations;
+  private final ClusterSetStatePersister clusterSet;
   private final IntentLoader loader;
-  private final ServiceIntentEnricher services;
+  private final DesiredServicesAugmenter services;
   private final PolicyPublisher policies;
   private final Consumer<Progress> listener;
   private final @Nullable KubeStatusWriter status;
-  private final ObjectListener objects;
+  private final KubernetesObjectListener objects;
   private final Semaphore wakeUps = new Semaphore(0);
   private final List<DirectoryWatcher> watchers = new ArrayList<>();
   private final long started = System.nanoTime();
   private @Nullable Thread thread;
 
-  private volatile RegistrationStore.@Nullable Snapshot keys;
+  private volatile NodeKeyRegistrationStore.@Nullable Snapshot keys;
   private volatile Map<String, Problem> nodeProblems = Map.of();
   private SortedSet<Problem> unfulfilled = new TreeSet<>();
   private List<ManifestError> clusterSetErrors = List.of();
@@ -133,7 +133,7 @@ final class IntentController implements AutoCloseable {
       ClusterSetRecordLookup records,
       Consumer<List<SignedRecord>> publish,
       @Nullable KubeStatusWriter status,
-      ObjectListener objects,
+      KubernetesObjectListener objects,
       Consumer<Progress> listener) {
     this.status = status;
     this.objects = objects;
@@ -141,10 +141,10 @@ final class IntentController implements AutoCloseable {
     this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
     this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
     this.clusterSet =
-        new ClusterSetStoreSync(directories.clusterSet(), reconciler, records, publish);
+        new ClusterSetStatePersister(directories.clusterSet(), reconciler, records, publish);
     this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
     this.services =
-        new ServiceIntentEnricher(lossCheck, directories.cluster() == null, this::uptimeMillis);
+        new DesiredServicesAugmenter(lossCheck, directories.cluster() == null, this::uptimeMillis);
     this.loader =
         new IntentLoader(
             directories,
@@ -154,7 +154,7 @@ final class IntentController implements AutoCloseable {
             status == null ? objects : status.andThen(objects),
             policies::onLoaded);
     this.listener = listener;
-    this.registrations = new RegistrationStore(directories.registrations());
+    this.registrations = new NodeKeyRegistrationStore(directories.registrations());
   }
 
   /**
@@ -173,7 +173,7 @@ final class IntentController implements AutoCloseable {
       ClusterSetRecordLookup records,
       Consumer<List<SignedRecord>> publish,
       @Nullable KubeStatusWriter status,
-      ObjectListener objects,
+      KubernetesObjectListener objects,
       Consumer<Progress> listener) {
     var controller =
         new IntentController(
@@ -232,7 +232,7 @@ final class IntentController implements AutoCloseable {
   }
 
   /** Returns the state of the source of the desired state, for the node's metrics. */
-  StaleIntentReasons sourceState() {
+  StaleDesiredStateReasons sourceState() {
     return loader.sourceState();
   }
 
@@ -336,7 +336,7 @@ final class IntentController implements AutoCloseable {
   private void awaitChange(Duration timeout, boolean mayPoll) throws InterruptedException {
     long deadline = uptimeMillis() + timeout.toMillis();
     long step =
-        (mayPoll && clusterSet.followsView() ? ClusterSetStoreSync.POLL_INTERVAL : timeout)
+        (mayPoll && clusterSet.followsView() ? ClusterSetStatePersister.POLL_INTERVAL : timeout)
             .toMillis();
     boolean changed;
     do {
@@ -381,7 +381,7 @@ final class IntentController implements AutoCloseable {
     lossCheck.run();
     var adjusted = services.adjust(desired, loader.unknownNodes());
     var allowed = registered.withoutRevoked(adjusted);
-    int maxNodes = Capacity.maxNodes(Runtime.getRuntime().maxMemory());
+    int maxNodes = CloudNodeLoad.maxNodes(Runtime.getRuntime().maxMemory());
     var waiting = reconciler.edgesBeyond(maxNodes, allowed);
     var planned = withClusterSet(allowed.withoutNodes(waiting));
     var state =

@@ -4,26 +4,26 @@ package io.selvedge.authority;
 
 import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.ImmutableFabricFieldCheck;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.ReservedCidrs;
-import io.selvedge.intent.UnknownReadinessNodeIndex;
+import io.selvedge.intent.UnreachableNodeIndex;
 import io.selvedge.intent.directory.DirectoryIntentSource;
-import io.selvedge.intent.kubernetes.AcceptedResourceVersionFile;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
+import io.selvedge.intent.kubernetes.ResourceVersionCheckpointFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
-import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StaleIntentReasons;
+import io.selvedge.node.status.StaleDesiredStateReasons;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -40,12 +40,12 @@ import org.jspecify.annotations.Nullable;
 final class IntentLoader implements AutoCloseable {
   private final String cluster;
   private final JournalLossCheck lossCheck;
-  private final ClusterSetStoreSync clusterSet;
+  private final ClusterSetStatePersister clusterSet;
   private final Runnable onLoaded;
   private final EffectiveIntentBuilder effectiveIntent;
   private final IntentSource source;
   private final String sourceName;
-  private final UnknownReadinessNodeIndex unknownNodeIndex = new UnknownReadinessNodeIndex();
+  private final UnreachableNodeIndex unknownNodeIndex = new UnreachableNodeIndex();
   private volatile @Nullable IntentSourceReadResult declared;
 
   /** The last snapshot of the source, until it has been assembled into an intent. */
@@ -54,17 +54,17 @@ final class IntentLoader implements AutoCloseable {
 
   private @Nullable LoadedSnapshot lastReading;
   private volatile @Nullable Intent intent;
-  private LastGoodObjects accepted = LastGoodObjects.EMPTY;
+  private LastGoodManifestObjects accepted = LastGoodManifestObjects.EMPTY;
 
   /** The snapshot from which the intent was assembled; null if it was loaded from disk. */
   private IntentSourceReadResult.@Nullable Snapshot acceptedSnapshot;
 
   private @Nullable String acceptedHash;
   private volatile Set<String> unknownNodes = Set.of();
-  private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodObjects.EMPTY);
+  private ReservedCidrs reservedCidrs = new ReservedCidrs(LastGoodManifestObjects.EMPTY);
 
   /** A snapshot of the source and the result of assembling it. */
-  record LoadedSnapshot(IntentSourceReadResult.Snapshot declared, IntentResult result) {}
+  record LoadedSnapshot(IntentSourceReadResult.Snapshot declared, IntentLoadResult result) {}
 
   /**
    * Reads the stored objects, but not yet the source.
@@ -76,21 +76,21 @@ final class IntentLoader implements AutoCloseable {
       AuthorityDirectories directories,
       String cluster,
       JournalLossCheck lossCheck,
-      ClusterSetStoreSync clusterSet,
-      ObjectListener objects,
+      ClusterSetStatePersister clusterSet,
+      KubernetesObjectListener objects,
       Runnable onLoaded) {
     this.cluster = cluster;
     this.lossCheck = lossCheck;
     this.clusterSet = clusterSet;
     this.onLoaded = onLoaded;
     this.effectiveIntent =
-        new EffectiveIntentBuilder(directories.lastGood(), HostResolver.system());
+        new EffectiveIntentBuilder(directories.lastGood(), HostnameResolver.system());
     var kubernetes = directories.cluster();
     if (kubernetes == null) {
       this.source = new DirectoryIntentSource(directories.intent());
       this.sourceName = String.valueOf(directories.intent().getFileName());
     } else {
-      var versionFile = new AcceptedResourceVersionFile(directories.clusterVersion());
+      var versionFile = new ResourceVersionCheckpointFile(directories.clusterVersion());
       if (effectiveIntent.hasDamagedFile()) {
         versionFile.forgetPolicyVersions();
       }
@@ -138,24 +138,24 @@ final class IntentLoader implements AutoCloseable {
       case IntentSourceReadResult.Unreadable(var reason) -> {
         // A deletion must apply even if the source failed immediately after reporting it.
         var skipped = unprocessed.get();
-        if (skipped != null && read(skipped) instanceof IntentResult.Loaded loaded) {
+        if (skipped != null && read(skipped) instanceof IntentLoadResult.Loaded loaded) {
           accept(loaded);
         }
         yield onUnreadable(reason);
       }
       case IntentSourceReadResult.Snapshot whole ->
           switch (read(whole)) {
-            case IntentResult.Loaded loaded -> {
+            case IntentLoadResult.Loaded loaded -> {
               accept(loaded);
               yield ManifestErrorSummary.of(loaded.errors());
             }
-            case IntentResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
-            case IntentResult.Unreadable(var reason) -> onUnreadable(reason);
+            case IntentLoadResult.Rejected(var errors) -> ManifestErrorSummary.of(errors);
+            case IntentLoadResult.Unreadable(var reason) -> onUnreadable(reason);
           };
     };
   }
 
-  private IntentResult read(IntentSourceReadResult.Snapshot whole) throws IOException {
+  private IntentLoadResult read(IntentSourceReadResult.Snapshot whole) throws IOException {
     var immutableFields = new ImmutableFabricFieldCheck(cluster, lossCheck.fabricCidr());
     var current = intent;
     var checked =
@@ -164,7 +164,7 @@ final class IntentLoader implements AutoCloseable {
             clusterSet.view(),
             current == null ? ClusterSetIntent.NONE : current.clusterSet());
     var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
-    if (reading instanceof IntentResult.Loaded) {
+    if (reading instanceof IntentLoadResult.Loaded) {
       acceptedSnapshot = whole;
       onLoaded.run();
     }
@@ -173,7 +173,7 @@ final class IntentLoader implements AutoCloseable {
     return reading;
   }
 
-  private void accept(IntentResult.Loaded loaded) {
+  private void accept(IntentLoadResult.Loaded loaded) {
     intent = loaded.intent();
     unknownNodes = Set.copyOf(unknownNodeIndex.namesIn(loaded.good()));
     reservedCidrs = new ReservedCidrs(loaded.good());
@@ -188,7 +188,7 @@ final class IntentLoader implements AutoCloseable {
    */
   private SortedSet<Problem> onUnreadable(String reason) {
     if (intent == null
-        && effectiveIntent.stored(sourceName) instanceof IntentResult.Loaded loaded) {
+        && effectiveIntent.stored(sourceName) instanceof IntentLoadResult.Loaded loaded) {
       accept(loaded);
     }
     return new TreeSet<>(
@@ -196,12 +196,12 @@ final class IntentLoader implements AutoCloseable {
   }
 
   /** Returns the state of the source, for the node's metrics. Any thread may call this method. */
-  StaleIntentReasons sourceState() {
+  StaleDesiredStateReasons sourceState() {
     return switch (declared) {
-      case null -> new StaleIntentReasons(0, false);
-      case IntentSourceReadResult.Unreadable _ -> new StaleIntentReasons(0, true);
+      case null -> new StaleDesiredStateReasons(0, false);
+      case IntentSourceReadResult.Unreadable _ -> new StaleDesiredStateReasons(0, true);
       case IntentSourceReadResult.Snapshot whole ->
-          new StaleIntentReasons(whole.unconfirmed().size(), false);
+          new StaleDesiredStateReasons(whole.unconfirmed().size(), false);
     };
   }
 
@@ -216,7 +216,7 @@ final class IntentLoader implements AutoCloseable {
 
   /** Returns whether the source currently declares a Node. Any thread may call this method. */
   boolean declaresNode(String name) {
-    var key = DeclaredObject.key("Node", name);
+    var key = DeclaredManifestObject.key("Node", name);
     return declared instanceof IntentSourceReadResult.Snapshot whole
         && whole.byTitle(IntentObjectKind.NODE).containsKey(key);
   }
@@ -240,7 +240,7 @@ final class IntentLoader implements AutoCloseable {
     return lastReading;
   }
 
-  LastGoodObjects accepted() {
+  LastGoodManifestObjects accepted() {
     return accepted;
   }
 

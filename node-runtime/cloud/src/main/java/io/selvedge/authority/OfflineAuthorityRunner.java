@@ -7,30 +7,30 @@ import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
-import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
-import io.selvedge.intent.manifest.LastGoodObjectsFile;
+import io.selvedge.intent.manifest.LastGoodManifestsFile;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.IOException;
@@ -93,11 +93,11 @@ public final class OfflineAuthorityRunner {
       SortedSet<Cidr> localRoutes,
       boolean hasPolicies)
       throws IOException {
-    var registrations = new RegistrationStore(directories.registrations()).read();
+    var registrations = new NodeKeyRegistrationStore(directories.registrations()).read();
     return switch (new ManifestDirectoryReader(directories.intent()).read()) {
-      case IntentResult.Rejected(var errors) -> new Result.Rejected(errors);
-      case IntentResult.Unreadable(var reason) -> new Result.Unreadable(reason);
-      case IntentResult.Loaded(var intent, _, var good) -> {
+      case IntentLoadResult.Rejected(var errors) -> new Result.Rejected(errors);
+      case IntentLoadResult.Unreadable(var reason) -> new Result.Unreadable(reason);
+      case IntentLoadResult.Loaded(var intent, _, var good) -> {
         var result =
             run(
                 directories,
@@ -108,7 +108,7 @@ public final class OfflineAuthorityRunner {
                     registrations.byNode(),
                     new ReservedCidrs(good).withRoutes(localRoutes)),
                 registrations.problems());
-        new LastGoodObjectsFile(directories.lastGood()).write(good);
+        new LastGoodManifestsFile(directories.lastGood()).write(good);
         yield result;
       }
     };
@@ -124,14 +124,15 @@ public final class OfflineAuthorityRunner {
     var cores = new EntityFactory(cluster, RecordSigningKeyFile.read(directories.key()));
     var modeCheck =
         new CloudNodeCountCheck(cluster, JOURNAL_USER, new TreeSet<>(List.of(JOURNAL_USER)));
-    try (var journal = Journal.open(settings, modeCheck);
+    try (var journal = JournalDatabase.open(settings, modeCheck);
         var entities = new LocalEntityClient(journal, cores)) {
       var reconciler = new IntentReconciler(entities, cluster, new SecureRandom());
       var all = new ArrayList<>(problems);
       all.addAll(reconciler.reconcile(desired));
       all.addAll(reconciler.reconcilePolicies(desired, false, Instant.now()).problems());
-      var published = Immutable.concat(reconciler.published(), reconciler.publishedPolicies());
-      return new Result.Enrolled(published, Texts.of(all));
+      var published =
+          ImmutableCopies.concat(reconciler.published(), reconciler.publishedPolicies());
+      return new Result.Enrolled(published, TextFormatting.of(all));
     } catch (JournalException | IntentReconciler.NoReplyException failure) {
       throw new IOException(failure.getMessage(), failure);
     } catch (InterruptedException stopped) {
@@ -147,7 +148,7 @@ public final class OfflineAuthorityRunner {
    * with which it connects to its neighbors.
    */
   public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
-    var connectors = new TreeSet<Subject>();
+    var connectors = new TreeSet<RecordSubjectId>();
     for (var settings : SignedRecordFilters.payloads(published, FabricSettings.class)) {
       connectors.addAll(settings.connectors().keySet());
     }
@@ -187,11 +188,11 @@ public final class OfflineAuthorityRunner {
    */
   private static boolean isNeededBySpare(SignedRecord record, NodeGrant spare) {
     // With a record pattern here, javac 25.0.1 and 25.0.2 generate bytecode that the JVM rejects.
-    if (record.scope() instanceof Scope.OfCommunity community) {
+    if (record.scope() instanceof ReplicationScope.OfCommunity community) {
       return spare.communities().contains(community.name());
     }
     return switch (record.decodePayload()) {
-      case Revocation _ -> record.scope() instanceof Scope.Fabric;
+      case Revocation _ -> record.scope() instanceof ReplicationScope.Fabric;
       case NodeGrant grant ->
           grant.isEdge()
               && !grant.name().equals(spare.name())
@@ -201,7 +202,7 @@ public final class OfflineAuthorityRunner {
     };
   }
 
-  private static boolean isPolicyRecordFor(SignedRecord record, List<Scope> ownScopes) {
+  private static boolean isPolicyRecordFor(SignedRecord record, List<ReplicationScope> ownScopes) {
     var type = record.type();
     return type.equals(RecordType.POLICY_INDEX)
         || type.equals(RecordType.POLICY_BUCKET)
@@ -209,12 +210,12 @@ public final class OfflineAuthorityRunner {
   }
 
   private static boolean isNeededBy(
-      SignedRecord record, String node, SortedSet<Subject> connectors) {
+      SignedRecord record, String node, SortedSet<RecordSubjectId> connectors) {
     return switch (record.decodePayload()) {
       case TrustBundle _, FabricSettings _ -> true;
       case NodeGrant grant ->
           grant.name().equals(node)
-              || grant.roles().contains(Role.CLOUD)
+              || grant.roles().contains(NodeRole.CLOUD)
               || connectors.contains(record.subject());
       case null, default -> false;
     };

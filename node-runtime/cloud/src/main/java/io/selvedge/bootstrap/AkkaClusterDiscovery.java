@@ -94,7 +94,8 @@ final class AkkaClusterDiscovery {
     var responding = new TreeSet<>(Set.of(self));
     responses.forEach(
         answer -> responding.add(AkkaAddressConverter.parse(answer.contactPoint().host())));
-    var election = new SeedElection(self, known, peers.onHosts(pods.addresses()), responding);
+    var election =
+        new AkkaSeedNodeElection(self, known, peers.onHosts(pods.addresses()), responding);
     var waited = Duration.ofNanos(System.nanoTime() - startNanos);
     FAILURE.retrying(
         "no Akka cluster has formed; of the cloud nodes %s, %s respond"

@@ -5,7 +5,7 @@ package io.selvedge.cloud;
 import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.plan.ConnectorRanker;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Periodically runs a {@link CertificateRenewer} to renew node certificates, and reports its
  * failures as faults. Runs until interrupted.
  */
-record CertificateRenewalLoop(CertificateRenewer renewer, NodeAuthority.AuthorityDependencies host)
-    implements Runnable {
+record CertificateRenewalLoop(
+    CertificateRenewer renewer, EmbeddedAuthority.AuthorityDependencies host) implements Runnable {
   private static final String FAULT_KEY = "renewal";
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 

@@ -3,10 +3,10 @@
 package io.selvedge.cloud;
 
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Role;
 import io.selvedge.pki.IkeKeys;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * Looks up the fabric's cloud nodes in the grants (signed membership records) that this node
  * currently trusts. Thread-safe.
  */
-record CloudNodeLookup(Supplier<View> currentView) {
+record CloudNodeLookup(Supplier<TrustedFabricView> currentView) {
   SortedSet<String> names() {
     return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));
   }
@@ -47,6 +47,6 @@ record CloudNodeLookup(Supplier<View> currentView) {
   }
 
   private Stream<NodeGrant> all() {
-    return currentView.get().nodeGrants().filter(grant -> grant.roles().contains(Role.CLOUD));
+    return currentView.get().nodeGrants().filter(grant -> grant.roles().contains(NodeRole.CLOUD));
   }
 }

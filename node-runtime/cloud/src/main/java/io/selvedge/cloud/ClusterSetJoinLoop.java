@@ -10,7 +10,7 @@ import io.selvedge.file.SecretFile;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.operator.ClusterSetTokenClient;
 import io.selvedge.model.Backoff;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.status.MonotonicClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,7 +100,7 @@ final class ClusterSetJoinLoop implements Runnable {
         }
       }
     } catch (IOException | RuntimeException failed) {
-      report(Texts.message(failed));
+      report(TextFormatting.message(failed));
     }
   }
 

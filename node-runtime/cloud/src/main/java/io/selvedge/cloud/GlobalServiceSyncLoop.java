@@ -4,11 +4,11 @@ package io.selvedge.cloud;
 
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.imports.DerivedServiceIpAllocator;
-import io.selvedge.imports.ImportPlanner;
-import io.selvedge.kube.imports.KubeImportWriter;
+import io.selvedge.imports.MultiClusterServicePlanner;
+import io.selvedge.kube.imports.KubeServiceImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
 import io.selvedge.model.Problem;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.settings.DnsSettings;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,11 +46,11 @@ final class GlobalServiceSyncLoop implements Runnable {
   private static final Duration LOAD_TIME = Duration.ofMinutes(1);
 
   private final CloudAuthority authority;
-  private final NodeAuthority.AuthorityDependencies host;
+  private final EmbeddedAuthority.AuthorityDependencies host;
   private final DnsSettings dns;
-  private final @Nullable KubeImportWriter writer;
+  private final @Nullable KubeServiceImportWriter writer;
   private final @Nullable ServiceExportStatusWriter exports;
-  private final ImportPlanner planner;
+  private final MultiClusterServicePlanner planner;
 
   /** The changed services that have not been passed on yet, because a round has failed. */
   private final SortedSet<String> changed = new TreeSet<>();
@@ -67,16 +67,16 @@ final class GlobalServiceSyncLoop implements Runnable {
    */
   GlobalServiceSyncLoop(
       CloudAuthority authority,
-      NodeAuthority.AuthorityDependencies host,
+      EmbeddedAuthority.AuthorityDependencies host,
       DnsSettings dns,
-      @Nullable KubeImportWriter writer,
+      @Nullable KubeServiceImportWriter writer,
       @Nullable ServiceExportStatusWriter exports) {
     this.authority = authority;
     this.host = host;
     this.dns = dns;
     this.writer = writer;
     this.exports = exports;
-    this.planner = new ImportPlanner(writer == null || exports != null);
+    this.planner = new MultiClusterServicePlanner(writer == null || exports != null);
   }
 
   @Override

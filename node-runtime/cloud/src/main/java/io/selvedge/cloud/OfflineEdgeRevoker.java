@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.model.Payload.NodeGrant;
@@ -10,7 +10,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,11 @@ final class OfflineEdgeRevoker {
    *
    * @param limit zero disables revocation, and discards the counted times
    */
-  void update(Duration limit, View view, Map<String, Instant> offlineSince, FabricHealth health) {
+  void update(
+      Duration limit,
+      TrustedFabricView view,
+      Map<String, Instant> offlineSince,
+      FabricHealth health) {
     var elapsed = Duration.ofNanos(nanoTime.getAsLong() - lastNanos);
     if (elapsed.compareTo(INTERVAL) < 0) {
       return;
@@ -169,7 +173,7 @@ final class OfflineEdgeRevoker {
   }
 
   private void revoke(List<Outage> outages, Duration limit) throws IOException {
-    var registrations = new RegistrationStore(enrollment.authority().registrations());
+    var registrations = new NodeKeyRegistrationStore(enrollment.authority().registrations());
     int revoked = 0;
     for (var outage : outages) {
       if (outage.secondsLeft() > 0 || revoked == MAX_EDGES) {

@@ -4,7 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.ClusterSetTokenManager;
-import io.selvedge.enrollment.JoinListener;
+import io.selvedge.enrollment.JoinHttpsServer;
 import io.selvedge.enrollment.NodeEnrollment;
 import io.selvedge.enrollment.PendingInvitationCache;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
@@ -14,7 +14,7 @@ import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -36,7 +36,7 @@ record TokenJoinServer(
     @Nullable ServiceAccountJoinSettings settings,
     NodeEnrollment enrollment,
     NodeSettings node,
-    NodeAuthority.AuthorityDependencies host,
+    EmbeddedAuthority.AuthorityDependencies host,
     Supplier<@Nullable Intent> intent)
     implements Runnable {
   private static final String FAULT_KEY = "tokens";
@@ -80,8 +80,9 @@ record TokenJoinServer(
         || new ClusterSetTokenManager(enrollment.authority()).isAnyPending(Instant.now());
   }
 
-  private @Nullable JoinListener listen(ServiceAccountJoinValidator admission) throws IOException {
-    return JoinListener.open(
+  private @Nullable JoinHttpsServer listen(ServiceAccountJoinValidator admission)
+      throws IOException {
+    return JoinHttpsServer.open(
         new InetSocketAddress(port(node)),
         TlsContexts.of(TlsStores.in(node.enrollment())),
         enrollment,
@@ -94,13 +95,13 @@ record TokenJoinServer(
   }
 
   static NodeEnrollment enrollment(
-      ServiceAccountJoinSettings settings, NodeAuthority.AuthorityDependencies host) {
+      ServiceAccountJoinSettings settings, EmbeddedAuthority.AuthorityDependencies host) {
     return enrollment(settings.authority(), settings.authority().path(), host);
   }
 
   static NodeEnrollment enrollment(
-      AuthorityDirectory authority, Path manifests, NodeAuthority.AuthorityDependencies host) {
+      AuthorityDirectory authority, Path manifests, EmbeddedAuthority.AuthorityDependencies host) {
     return new NodeEnrollment(
-        authority, manifests, new InProcessGrantAwaiter(host.records(), host.identity().root()));
+        authority, manifests, new InProcessNodeGrantWaiter(host.records(), host.identity().root()));
   }
 }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Wires together the components that only a cloud node runs: the authority and the enrollment of
- * new nodes. A node loads {@link io.selvedge.cloud.CloudAuthorityProvider} as a Java service; no
+ * new nodes. A node loads {@link io.selvedge.cloud.CloudAuthorityStarter} as a Java service; no
  * other package depends on this one.
  */
 @NullMarked

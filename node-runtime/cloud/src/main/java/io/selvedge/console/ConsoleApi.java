@@ -4,7 +4,7 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.AuditExpiredException;
 import io.selvedge.actors.audit.AuditUnavailableException;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.api.HistoryReply;
 import io.selvedge.console.ConsoleReplies.ChangeTimeline;
 import io.selvedge.console.ConsoleReplies.CommunityRow;
@@ -19,9 +19,9 @@ import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.console.ConsoleSnapshot.TunnelState;
 import io.selvedge.json.Json;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
-import io.selvedge.model.NodeSelection;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
@@ -150,7 +150,8 @@ final class ConsoleApi implements AutoCloseable {
         at,
         () -> {
           var evaluated =
-              EvaluatedStatus.of(sources.audit().statusAt(at), Time.PAST, sources.diagnostics());
+              FabricStatusWithHealth.of(
+                  sources.audit().statusAt(at), Time.PAST, sources.diagnostics());
           var snapshot =
               new ConsoleSnapshot(
                   evaluated,
@@ -207,7 +208,8 @@ final class ConsoleApi implements AutoCloseable {
     var wanted = choice(request, "state", NodeHealth.State.values());
     var matches = search(request);
     var order =
-        Objects.requireNonNullElse(choice(request, "sort", NodeOrder.values()), NodeOrder.NAME);
+        Objects.requireNonNullElse(
+            choice(request, "sort", NodeListSortColumn.values()), NodeListSortColumn.NAME);
     var found =
         state.snapshot().nodes().stream()
             .filter(node -> site == null || node.site().equals(site))
@@ -221,11 +223,11 @@ final class ConsoleApi implements AutoCloseable {
   private Stream<String> searchedTexts(NodeRow node) {
     return Stream.of(
             Stream.of(
-                    NodeOrder.NAME,
-                    NodeOrder.SITE,
-                    NodeOrder.VERSION,
-                    NodeOrder.ADDRESS,
-                    NodeOrder.NAT)
+                    NodeListSortColumn.NAME,
+                    NodeListSortColumn.SITE,
+                    NodeListSortColumn.VERSION,
+                    NodeListSortColumn.ADDRESS,
+                    NodeListSortColumn.NAT)
                 .map(column -> column.value(node)),
             Stream.of(node.fabricAddress()),
             node.podCidrs().stream(),
@@ -264,7 +266,9 @@ final class ConsoleApi implements AutoCloseable {
   private String selection(String community) {
     var intent = sources.intent().get();
     var declared =
-        intent == null ? null : intent.communities().get(NodeSelection.declaredName(community));
+        intent == null
+            ? null
+            : intent.communities().get(CommunityNodeSelector.declaredName(community));
     return declared == null ? "" : declared.selection().toString();
   }
 

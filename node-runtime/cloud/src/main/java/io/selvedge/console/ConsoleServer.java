@@ -7,7 +7,7 @@ import io.selvedge.api.JdkHttpServerLimits;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ApiResponse;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.Inet4Address;
@@ -82,7 +82,7 @@ public final class ConsoleServer implements AutoCloseable {
       LOG.info("issued a link for the console");
       return Json.write(
           ApiResponse.ok(
-              new ConsoleLink(
+              new ConsoleLoginLink(
                   sources.node(),
                   open.server().getAddress().getPort(),
                   "/login?token=" + link.token(),
@@ -96,20 +96,21 @@ public final class ConsoleServer implements AutoCloseable {
   }
 
   /**
-   * Offers links and the console on Unix sockets in a directory, for {@link ConsoleRelay}, until
-   * the thread is interrupted.
+   * Offers links and the console on Unix sockets in a directory, for {@link ConsoleSocketProxy},
+   * until the thread is interrupted.
    */
   public void share(Path directory) {
-    var http = directory.resolve(ConsoleRelay.HTTP_SOCKET);
+    var http = directory.resolve(ConsoleSocketProxy.HTTP_SOCKET);
     try (var channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       Files.setPosixFilePermissions(
           Files.createDirectories(directory), PosixFilePermissions.fromString("rwx------"));
       Files.deleteIfExists(http);
-      var _ = ConsoleRelay.relay(channel.bind(UnixDomainSocketAddress.of(http)), this::address);
+      var _ =
+          ConsoleSocketProxy.relay(channel.bind(UnixDomainSocketAddress.of(http)), this::address);
       try (var _ =
-          LineServer.open(
-              directory.resolve(ConsoleRelay.LINK_SOCKET),
-              LineServer.Handler.of(_ -> newLink(true)))) {
+          LineProtocolServer.open(
+              directory.resolve(ConsoleSocketProxy.LINK_SOCKET),
+              LineProtocolServer.Handler.of(_ -> newLink(true)))) {
         Thread.sleep(Long.MAX_VALUE);
       }
     } catch (IOException failed) {

@@ -4,9 +4,9 @@ package io.selvedge.console;
 
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.TunnelHealth;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import java.time.Instant;
@@ -170,7 +170,7 @@ final class ConsoleSnapshot {
 
     NodeRowBuilder(
         FabricStatus.Node node,
-        EvaluatedStatus evaluated,
+        FabricStatusWithHealth evaluated,
         @Nullable Intent intent,
         Map<String, SiteTotalsCollector> sites) {
       this.node = node;
@@ -181,7 +181,7 @@ final class ConsoleSnapshot {
               hasSite ? node.site() : isEdge() ? NO_SITE : CLOUD_SITE,
               name -> new SiteTotalsCollector(name, node.region()));
       this.site = sums.name();
-      this.connector = node.roles().contains(Role.CONNECTOR.toString());
+      this.connector = node.roles().contains(NodeRole.CONNECTOR.toString());
       this.period = evaluated.period(node);
       var health = evaluated.node(node.name());
       this.state = health == null ? NodeHealth.State.UNKNOWN : health.state();
@@ -189,7 +189,7 @@ final class ConsoleSnapshot {
     }
 
     boolean isEdge() {
-      return node.roles().contains(Role.EDGE.toString());
+      return node.roles().contains(NodeRole.EDGE.toString());
     }
 
     /** Returns whether the node is offline, and has not reported on this period afterwards. */
@@ -247,7 +247,7 @@ final class ConsoleSnapshot {
   private final List<SiteRow> sites = new ArrayList<>();
   private final List<InterSiteTunnelTotals> links = new ArrayList<>();
 
-  ConsoleSnapshot(EvaluatedStatus evaluated, LiveFacts contact) {
+  ConsoleSnapshot(FabricStatusWithHealth evaluated, LiveFacts contact) {
     this.status = evaluated.status();
     var sums = new HashMap<String, SiteTotalsCollector>();
     status

@@ -3,12 +3,12 @@
 package io.selvedge.console;
 
 import io.selvedge.actors.audit.FabricStatus;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.console.ConsoleSnapshot.NodeRow;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricProblem;
@@ -75,7 +75,7 @@ final class LiveConsoleState implements AutoCloseable {
 
   /** A status from the audit log, with a number that increases when the status changes. */
   private record VersionedAuditStatus(
-      EvaluatedStatus evaluated, long revision, Instant time, Instant evaluatedAt) {}
+      FabricStatusWithHealth evaluated, long revision, Instant time, Instant evaluatedAt) {}
 
   /** The inputs whose change makes viewers reload. */
   private record ReloadTriggers(
@@ -168,7 +168,7 @@ final class LiveConsoleState implements AutoCloseable {
       auditFailure = null;
     } catch (RuntimeException failed) {
       LOG.debug("failed to read the audit log for the console", failed);
-      auditFailure = Objects.requireNonNullElse(auditFailure, Texts.message(failed));
+      auditFailure = Objects.requireNonNullElse(auditFailure, TextFormatting.message(failed));
       if (last == null) {
         return;
       }
@@ -183,8 +183,8 @@ final class LiveConsoleState implements AutoCloseable {
             : new VersionedAuditStatus(evaluate(status), revision, readAt, now);
   }
 
-  private EvaluatedStatus evaluate(FabricStatus status) {
-    return EvaluatedStatus.of(status, Time.PRESENT, sources.diagnostics());
+  private FabricStatusWithHealth evaluate(FabricStatus status) {
+    return FabricStatusWithHealth.of(status, Time.PRESENT, sources.diagnostics());
   }
 
   private synchronized ConsoleState current() {

@@ -7,8 +7,8 @@ import io.selvedge.console.ConsoleSnapshot.TunnelRow;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
-import io.selvedge.node.diagnostics.ExplainReply;
+import io.selvedge.model.NodeRole;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply;
 import io.selvedge.node.diagnostics.QueryException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +29,8 @@ final class PastReachabilityExplainer {
       boolean recorded,
       String from,
       String to,
-      ExplainReply.@Nullable Backends service,
-      ExplainReply.@Nullable PolicyDecision policy,
+      ConnectivityExplanationReply.@Nullable Backends service,
+      ConnectivityExplanationReply.@Nullable PolicyDecision policy,
       List<String> pending,
       @Nullable PathStep broken,
       List<PastPath> paths) {}
@@ -175,11 +175,11 @@ final class PastReachabilityExplainer {
 
   private boolean isConnector(String name) {
     var node = snapshot.node(name);
-    return node != null && node.roles().contains(Role.CONNECTOR.toString());
+    return node != null && node.roles().contains(NodeRole.CONNECTOR.toString());
   }
 
   private static boolean isEdge(NodeRow node) {
-    return node.roles().contains(Role.EDGE.toString());
+    return node.roles().contains(NodeRole.EDGE.toString());
   }
 
   private static String cause(@Nullable String cause) {

@@ -6,9 +6,9 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.record.Sha256;
 import java.util.Set;
@@ -36,7 +36,7 @@ public final class DryRun {
       FabricSnapshot snapshot,
       @Nullable Intent current,
       Intent proposed,
-      Function<Set<Role>, HostNetworkSettings> hostConfigs) {
+      Function<Set<NodeRole>, HostNetworkSettings> hostConfigs) {
     var unenrolled = new TreeSet<>(proposed.nodes().keySet());
     if (current != null) {
       unenrolled.addAll(current.nodes().keySet());

@@ -11,11 +11,11 @@ import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
@@ -65,11 +65,12 @@ final class DryRunAuthority {
    * @param view the view of a node that receives all records
    * @param problems the reasons why parts of the intent cannot be fulfilled
    */
-  record Result(View view, SortedSet<String> problems) {}
+  record Result(TrustedFabricView view, SortedSet<String> problems) {}
 
   /** Returns the state of the fabric before any intent is applied. */
   Result before() {
-    var view = View.of(SignedRecordFilters.decoded(snapshot.records()), snapshot.root());
+    var view =
+        TrustedFabricView.of(SignedRecordFilters.decoded(snapshot.records()), snapshot.root());
     return new Result(view, new TreeSet<>());
   }
 
@@ -83,7 +84,9 @@ final class DryRunAuthority {
                   new TreeSet<>()));
       var decoded = new ArrayList<>(nonAuthorityRecords);
       reconciler.published().forEach(record -> record.decode().ifPresent(decoded::add));
-      return new Result(View.of(decoded, snapshot.root()), new TreeSet<>(Texts.of(problems)));
+      return new Result(
+          TrustedFabricView.of(decoded, snapshot.root()),
+          new TreeSet<>(TextFormatting.of(problems)));
     } catch (IntentReconciler.NoReplyException | InterruptedException never) {
       throw new IllegalStateException(
           "internal error: the simulated authority of the dry run did not respond to a"

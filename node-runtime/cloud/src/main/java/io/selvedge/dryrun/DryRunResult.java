@@ -3,7 +3,7 @@
 package io.selvedge.dryrun;
 
 import io.selvedge.model.EnumNames;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,9 +32,9 @@ public record DryRunResult(
     nodes = List.copyOf(nodes);
     tunnels = List.copyOf(tunnels);
     pairs = List.copyOf(pairs);
-    resourceChanges = Immutable.sortedMap(resourceChanges);
-    unenrolled = Immutable.sortedSet(unenrolled);
-    problems = Immutable.sortedSet(problems);
+    resourceChanges = ImmutableCopies.sortedMap(resourceChanges);
+    unenrolled = ImmutableCopies.sortedSet(unenrolled);
+    problems = ImmutableCopies.sortedSet(problems);
   }
 
   /** The kind of change: an addition, a removal or a modification. */

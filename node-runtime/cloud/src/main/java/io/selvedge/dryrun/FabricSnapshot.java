@@ -3,15 +3,15 @@
 package io.selvedge.dryrun;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
@@ -38,7 +38,7 @@ public record FabricSnapshot(
     SortedMap<String, NodeKeys> keys) {
   public FabricSnapshot {
     records = SignedRecordFilters.newest(records);
-    keys = Immutable.sortedMap(keys);
+    keys = ImmutableCopies.sortedMap(keys);
   }
 
   /** Returns whether the authority has already published the fabric settings. */
@@ -79,9 +79,9 @@ public record FabricSnapshot(
     return new DecodedRecord(
         new RecordHeader(
             RecordType.TRUST_BUNDLE,
-            new Subject(cluster, "trust"),
+            new RecordSubjectId(cluster, "trust"),
             root,
-            new Scope.Fabric(),
+            new ReplicationScope.Fabric(),
             new RecordVersion(1, 1)),
         new TrustBundle(List.of(trusted)));
   }

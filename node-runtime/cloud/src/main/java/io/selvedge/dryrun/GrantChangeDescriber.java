@@ -5,7 +5,7 @@ package io.selvedge.dryrun;
 import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -59,6 +59,6 @@ final class GrantChangeDescriber {
   }
 
   private static String texts(Collection<?> values) {
-    return Texts.join(",", values);
+    return TextFormatting.join(",", values);
   }
 }

@@ -8,23 +8,23 @@ import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.DryRunResult.NodeChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IncrementalPlanner;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
-import io.selvedge.replication.trust.View;
-import io.selvedge.replication.trust.View.TrustedPayload;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,10 +45,10 @@ import org.jspecify.annotations.Nullable;
  * contain the trusted records before and after a change. Each instance can be used only once.
  */
 final class PlanDiffCalculator {
-  private final View before;
-  private final View after;
-  private final Function<Set<Role>, HostNetworkSettings> hostConfigs;
-  private final @Nullable Set<Scope> changedScopes;
+  private final TrustedFabricView before;
+  private final TrustedFabricView after;
+  private final Function<Set<NodeRole>, HostNetworkSettings> hostConfigs;
+  private final @Nullable Set<ReplicationScope> changedScopes;
   private final Map<String, String> names = new HashMap<>();
   private final Map<Cidr, String> owners = new HashMap<>();
   private final List<NodeChange> nodes = new ArrayList<>();
@@ -57,7 +57,9 @@ final class PlanDiffCalculator {
   private final SortedMap<String, List<HostResourceChange>> resources = new TreeMap<>();
 
   PlanDiffCalculator(
-      View before, View after, Function<Set<Role>, HostNetworkSettings> hostConfigs) {
+      TrustedFabricView before,
+      TrustedFabricView after,
+      Function<Set<NodeRole>, HostNetworkSettings> hostConfigs) {
     this.before = before;
     this.after = after;
     this.hostConfigs = hostConfigs;
@@ -83,7 +85,7 @@ final class PlanDiffCalculator {
         policies);
   }
 
-  private void compare(Subject node, NodeGrant grant) {
+  private void compare(RecordSubjectId node, NodeGrant grant) {
     var change = GrantChangeDescriber.of(before.nodeGrant(node), after.nodeGrant(node));
     if (change != null) {
       nodes.add(change);
@@ -98,11 +100,11 @@ final class PlanDiffCalculator {
       return;
     }
     var changes = new ArrayList<HostResourceChange>();
-    compare("ip", oldPlan, newPlan, Plan::ip, changes);
-    compare("filter", oldPlan, newPlan, Plan::filter, changes);
-    compare("cni", oldPlan, newPlan, Plan::cni, changes);
-    compare("ike", oldPlan, newPlan, Plan::relay, changes);
-    compare("ike", oldPlan, newPlan, Plan::direct, changes);
+    compare("ip", oldPlan, newPlan, NodeNetworkPlan::ip, changes);
+    compare("filter", oldPlan, newPlan, NodeNetworkPlan::filter, changes);
+    compare("cni", oldPlan, newPlan, NodeNetworkPlan::cni, changes);
+    compare("ike", oldPlan, newPlan, NodeNetworkPlan::relay, changes);
+    compare("ike", oldPlan, newPlan, NodeNetworkPlan::direct, changes);
     compare("ike", oldPlan, newPlan, plan -> PersistentSortedMap.copyOf(plan.endToEnd()), changes);
     compare("route", oldPlan, newPlan, PlanDiffCalculator::routes, changes);
     if (!changes.isEmpty()) {
@@ -116,7 +118,7 @@ final class PlanDiffCalculator {
    * Returns whether any changed record is in a scope (a group of records) that the node subscribes
    * to. A node's configuration depends only on those records, so all other nodes can be skipped.
    */
-  private boolean isAffected(Subject node) {
+  private boolean isAffected(RecordSubjectId node) {
     return changedScopes == null
         || Stream.of(before, after)
             .map(view -> view.subscriptions(node))
@@ -128,24 +130,25 @@ final class PlanDiffCalculator {
    * Returns the scopes (groups of records) that contain a changed record. Returns null if the
    * fabric settings or the trusted authorities changed, which may affect every node.
    */
-  private static @Nullable Set<Scope> changedScopes(View before, View after) {
+  private static @Nullable Set<ReplicationScope> changedScopes(
+      TrustedFabricView before, TrustedFabricView after) {
     if (!Objects.equals(before.settings(), after.settings())
         || !before.trust().equals(after.trust())) {
       return null;
     }
     var change = after.since(before);
-    var changedScopes = new HashSet<Scope>();
-    change.changedGrants().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
-    change.changedEndpoints().forEach(node -> changedScopes.add(new Scope.OfNode(node)));
-    change.communities().forEach(name -> changedScopes.add(new Scope.OfCommunity(name)));
+    var changedScopes = new HashSet<ReplicationScope>();
+    change.changedGrants().forEach(node -> changedScopes.add(new ReplicationScope.OfNode(node)));
+    change.changedEndpoints().forEach(node -> changedScopes.add(new ReplicationScope.OfNode(node)));
+    change.communities().forEach(name -> changedScopes.add(new ReplicationScope.OfCommunity(name)));
     return changedScopes;
   }
 
-  private <R extends HostResource> void compare(
+  private <R extends HostNetworkResource> void compare(
       String part,
-      Plan oldPlan,
-      Plan newPlan,
-      Function<Plan, PersistentSortedMap<String, PlannedResource<R>>> resourcesOf,
+      NodeNetworkPlan oldPlan,
+      NodeNetworkPlan newPlan,
+      Function<NodeNetworkPlan, PersistentSortedMap<String, PlannedHostResource<R>>> resourcesOf,
       List<HostResourceChange> changes) {
     var old = resourcesOf.apply(oldPlan);
     var now = resourcesOf.apply(newPlan);
@@ -164,7 +167,8 @@ final class PlanDiffCalculator {
     }
   }
 
-  private HostResourceChange change(ChangeKind action, String part, String key, PlanReason reason) {
+  private HostResourceChange change(
+      ChangeKind action, String part, String key, PlanEntryExplanation reason) {
     return new HostResourceChange(
         action,
         part,
@@ -184,11 +188,13 @@ final class PlanDiffCalculator {
     return record.substring(0, space + 1) + names.getOrDefault(subject, subject);
   }
 
-  private static PersistentSortedMap<String, PlannedResource<IpResource>> routes(Plan plan) {
-    var routes = new TreeMap<String, PlannedResource<IpResource>>();
+  private static PersistentSortedMap<String, PlannedHostResource<KernelIpResource>> routes(
+      NodeNetworkPlan plan) {
+    var routes = new TreeMap<String, PlannedHostResource<KernelIpResource>>();
     for (var peer : plan.peers().values()) {
       peer.routes()
-          .forEach(route -> routes.put(route.key(), new PlannedResource<>(route, peer.reason())));
+          .forEach(
+              route -> routes.put(route.key(), new PlannedHostResource<>(route, peer.reason())));
     }
     return PersistentSortedMap.copyOf(routes);
   }
@@ -198,9 +204,9 @@ final class PlanDiffCalculator {
    * Ignores the additional rules that a connector has for relayed traffic.
    */
   private void comparePairs(
-      Subject node,
-      SortedMap<String, PlannedResource<FilterResource>> oldPlan,
-      SortedMap<String, PlannedResource<FilterResource>> newPlan) {
+      RecordSubjectId node,
+      SortedMap<String, PlannedHostResource<PacketFilterResource>> oldPlan,
+      SortedMap<String, PlannedHostResource<PacketFilterResource>> newPlan) {
     var own = new TreeSet<Cidr>();
     for (var grant : new TrustedPayload<?>[] {before.grant(node), after.grant(node)}) {
       if (grant != null && grant.payload() instanceof NodeGrant payload) {
@@ -220,7 +226,7 @@ final class PlanDiffCalculator {
   }
 
   private void addPairChange(
-      ChangeKind action, PlannedResource<FilterResource> planned, SortedSet<Cidr> own) {
+      ChangeKind action, PlannedHostResource<PacketFilterResource> planned, SortedSet<Cidr> own) {
     if (!(planned.resource() instanceof AllowedCidrPair(var source, var destination))
         || !own.contains(source)) {
       return;
@@ -240,7 +246,7 @@ final class PlanDiffCalculator {
     pairs.put(key, change);
   }
 
-  private void comparePeers(String node, Plan oldPlan, Plan newPlan) {
+  private void comparePeers(String node, NodeNetworkPlan oldPlan, NodeNetworkPlan newPlan) {
     var peers = new TreeMap<>(oldPlan.peers());
     peers.putAll(newPlan.peers());
     peers.forEach((subject, peer) -> {
@@ -259,13 +265,13 @@ final class PlanDiffCalculator {
     });
   }
 
-  private static boolean isSame(PeerPlan oldPeer, PeerPlan newPeer) {
+  private static boolean isSame(PeerTunnelPlan oldPeer, PeerTunnelPlan newPeer) {
     return oldPeer.via() == newPeer.via()
         && oldPeer.kind() == newPeer.kind()
         && Objects.equals(name(oldPeer), name(newPeer));
   }
 
-  private static String name(PeerPlan peer) {
+  private static String name(PeerTunnelPlan peer) {
     return peer.connection() == null ? "" : peer.connection().name();
   }
 }

@@ -4,9 +4,9 @@ package io.selvedge.dryrun;
 
 import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.PolicyDiff.ConnectionChange;
-import io.selvedge.dryrun.PolicyPeerGrouper.Group;
-import io.selvedge.explain.PolicyDecisionText;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.dryrun.PolicyEquivalentPodGrouper.Group;
+import io.selvedge.explain.PolicyVerdictFormatter;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy;
@@ -14,13 +14,13 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PodIdentity.NamedPort;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.plan.policy.EquivalentPortRange;
-import io.selvedge.plan.policy.PolicyConnection;
-import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyDecision;
+import io.selvedge.plan.policy.NetworkPolicyVerdict;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyPodAttributes;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -77,7 +77,7 @@ final class PolicyDiffCalculator {
 
   private record ConnectionEffect(ChangeKind action, String ports, String reason) {}
 
-  private PolicyDiffCalculator(PolicyIntent before, PolicyIntent after, View view) {
+  private PolicyDiffCalculator(PolicyIntent before, PolicyIntent after, TrustedFabricView view) {
     this.before = before;
     this.after = after;
     view.grants().values().forEach(each -> grants.put(each.payload().name(), each.payload()));
@@ -90,7 +90,8 @@ final class PolicyDiffCalculator {
    * @param view the records after the change
    * @param limit the number of evaluations after which the result is returned as incomplete
    */
-  static PolicyDiff compare(PolicyIntent current, Intent proposed, View view, int limit) {
+  static PolicyDiff compare(
+      PolicyIntent current, Intent proposed, TrustedFabricView view, int limit) {
     var after = proposed.policies();
     return current.equals(after) || (current.policies().isEmpty() && after.policies().isEmpty())
         ? PolicyDiff.NONE
@@ -98,7 +99,7 @@ final class PolicyDiffCalculator {
   }
 
   private PolicyDiff compare(Intent proposed, int limit) {
-    var grouper = new PolicyPeerGrouper(before, proposed, grants);
+    var grouper = new PolicyEquivalentPodGrouper(before, proposed, grants);
     var pods = grouper.podGroups();
     var old = evaluators(before, after);
     var current = evaluators(after, before);
@@ -218,7 +219,7 @@ final class PolicyDiffCalculator {
         ports.addAll(pod.ports());
       }
     }
-    var spans = EquivalentPortRange.split(policies, ports);
+    var spans = PolicyPortEquivalenceClass.split(policies, ports);
     var byFamily = new TreeMap<String, List<ConnectionEffect>>();
     for (var source : client.group().addresses()) {
       for (var destination : server.group().addresses()) {
@@ -251,8 +252,8 @@ final class PolicyDiffCalculator {
       IpAddress source,
       ComparedGroup server,
       IpAddress destination,
-      List<EquivalentPortRange> spans) {
-    var changed = new LinkedHashMap<ConnectionEffect, List<EquivalentPortRange>>();
+      List<PolicyPortEquivalenceClass> spans) {
+    var changed = new LinkedHashMap<ConnectionEffect, List<PolicyPortEquivalenceClass>>();
     for (var span : spans) {
       evaluations++;
       var old =
@@ -265,7 +266,7 @@ final class PolicyDiffCalculator {
         // change.
         int index = (allowed ? old : current).getFirst().allowed() ? 1 : 0;
         var reason =
-            PolicyDecisionText.reason(
+            PolicyVerdictFormatter.reason(
                 current.get(index),
                 index == 0 ? Direction.EGRESS : Direction.INGRESS,
                 index == 0 ? "the client" : "the server");
@@ -280,19 +281,21 @@ final class PolicyDiffCalculator {
     changed.forEach((effect, ports) ->
         effects.add(
             new ConnectionEffect(
-                effect.action(), EquivalentPortRange.describe(ports, spans), effect.reason())));
+                effect.action(),
+                PolicyPortEquivalenceClass.describe(ports, spans),
+                effect.reason())));
     return effects;
   }
 
   /** Returns the egress decision and the ingress decision. */
-  private static List<PolicyDecision> decide(
+  private static List<NetworkPolicyVerdict> decide(
       PodWithPolicies client,
       IpAddress source,
       PodWithPolicies server,
       IpAddress destination,
-      EquivalentPortRange span) {
+      PolicyPortEquivalenceClass span) {
     var connection =
-        new PolicyConnection(
+        new PolicyEvaluatedFlow(
             new End(client.pod(), source),
             new End(server.pod(), destination),
             span.protocol(),
@@ -302,7 +305,7 @@ final class PolicyDiffCalculator {
         server.evaluator().evaluate(connection, Direction.INGRESS));
   }
 
-  private static boolean allows(List<PolicyDecision> decisions) {
+  private static boolean allows(List<NetworkPolicyVerdict> decisions) {
     return decisions.getFirst().allowed() && decisions.getLast().allowed();
   }
 

@@ -5,20 +5,20 @@ package io.selvedge.enrollment;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.ClusterSetStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.authority.files.RegisteredNode;
-import io.selvedge.authority.files.RegistrationStore;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
-import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
@@ -117,11 +117,12 @@ public record AuthorityDirectory(Path path) {
     }
     var directories = location.directories();
     var registrations =
-        new RegistrationStore(directories == null ? registrations() : directories.registrations());
+        new NodeKeyRegistrationStore(
+            directories == null ? registrations() : directories.registrations());
     Files.createDirectories(registrations.directory());
     var registered = rebuilder.registered();
     var revoked = rebuilder.revoked();
-    for (var name : Immutable.union(registered.keySet(), revoked.keySet())) {
+    for (var name : ImmutableCopies.union(registered.keySet(), revoked.keySet())) {
       if (!registrations.has(name)) {
         var revokedKeys = revoked.getOrDefault(name, new TreeSet<>());
         registrations.put(name, new RegisteredNode(registered.get(name), revokedKeys));
@@ -150,7 +151,7 @@ public record AuthorityDirectory(Path path) {
    * authority saved.
    */
   EffectiveIntentBuilder effectiveIntent() {
-    return new EffectiveIntentBuilder(with(path).lastGood(), HostResolver.system());
+    return new EffectiveIntentBuilder(with(path).lastGood(), HostnameResolver.system());
   }
 
   /** Returns the directory in which the public keys of nodes are registered. */

@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.node.NodeAuthority;
+import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.Certificates;
@@ -39,7 +39,7 @@ public final class CertificateRenewer {
   private final AuthorityDirectory authority;
   private final CaRollover rollover;
   private final CertificateLifetime lifetime;
-  private final NodeAuthority.RenewalSender sender;
+  private final EmbeddedAuthority.RenewalSender sender;
   private final Path enrollmentDir;
   private final Map<RecordPublicKey, Instant> expiries = new HashMap<>();
   private boolean caVerified;
@@ -52,7 +52,7 @@ public final class CertificateRenewer {
   public CertificateRenewer(
       AuthorityDirectory authority,
       CertificateLifetime lifetime,
-      NodeAuthority.RenewalSender sender,
+      EmbeddedAuthority.RenewalSender sender,
       Path enrollmentDir) {
     this.authority = authority;
     this.rollover = new CaRollover(authority);

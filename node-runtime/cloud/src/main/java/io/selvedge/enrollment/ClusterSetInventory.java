@@ -5,12 +5,12 @@ package io.selvedge.enrollment;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.explain.TranslatedPrefix;
+import io.selvedge.explain.TranslatedPodCidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
@@ -28,12 +28,13 @@ public final class ClusterSetInventory {
   private final ClusterSetTokenManager invitations;
   private final ClusterSetState state;
   private final Intent intent;
-  private final View view;
+  private final TrustedFabricView view;
   private final String self;
   private final Instant now;
   private final List<RemoteClusterRoutes> routes;
 
-  private ClusterSetInventory(NodeEnrollment enrollment, Intent intent, View view, Instant now)
+  private ClusterSetInventory(
+      NodeEnrollment enrollment, Intent intent, TrustedFabricView view, Instant now)
       throws IOException {
     this.enrollment = enrollment;
     this.invitations = new ClusterSetTokenManager(enrollment.authority());
@@ -61,7 +62,8 @@ public final class ClusterSetInventory {
 
   /** Returns all known clusters by name, including this cluster. */
   public static SortedMap<String, ClusterSetInventoryEntry> read(
-      NodeEnrollment enrollment, Intent intent, View view, Instant now) throws IOException {
+      NodeEnrollment enrollment, Intent intent, TrustedFabricView view, Instant now)
+      throws IOException {
     return new ClusterSetInventory(enrollment, intent, view, now).entries();
   }
 
@@ -94,7 +96,7 @@ public final class ClusterSetInventory {
             view.clusterSet().own() != null && view.clusterSet().host().equals(host.name());
         return entry(self, inEffect ? Stage.JOINED : Stage.PENDING, null, failure);
       }
-      return problem.equals(ClusterSetView.REMOVED)
+      return problem.equals(TrustedClusterSetView.REMOVED)
           ? entry(
               self,
               Stage.REMOVED,
@@ -176,7 +178,7 @@ public final class ClusterSetInventory {
         trusted != null
             ? trusted.admission().podCidrs()
             : isSelf ? new TreeSet<>(intent.fabric().clusterCidrs()) : new TreeSet<>(),
-        trusted == null ? List.of() : TranslatedPrefix.between(view.clusterSet(), name),
+        trusted == null ? List.of() : TranslatedPodCidr.between(view.clusterSet(), name),
         trusted == null || declared == null
             ? new TreeSet<>()
             : MemberClusterRanges.of(trusted.published()).unrouted(declared.cidrs()),

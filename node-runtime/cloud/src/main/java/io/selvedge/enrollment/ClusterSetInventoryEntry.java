@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.explain.TranslatedPrefix;
+import io.selvedge.explain.TranslatedPodCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import java.time.Instant;
 import java.util.List;
 import java.util.SortedSet;
@@ -32,7 +32,7 @@ public record ClusterSetInventoryEntry(
     Stage stage,
     RemoteClusterRoutes.@Nullable State route,
     SortedSet<Cidr> podCidrs,
-    List<TranslatedPrefix> translations,
+    List<TranslatedPodCidr> translations,
     SortedSet<Cidr> unroutedCidrs,
     String zone,
     String region,
@@ -63,7 +63,7 @@ public record ClusterSetInventoryEntry(
 
   /** Returns the notes about the cluster's translated and unrouted CIDRs, or an empty string. */
   public String addressNote() {
-    return Stream.of(TranslatedPrefix.describe(translations), unroutedNote())
+    return Stream.of(TranslatedPodCidr.describe(translations), unroutedNote())
         .filter(note -> !note.isEmpty())
         .collect(Collectors.joining("; "));
   }
@@ -80,7 +80,7 @@ public record ClusterSetInventoryEntry(
   public String unreachableHostNote() {
     return isHost && route == RemoteClusterRoutes.State.DOWN
         ? "no connector reaches the host; run 'selvedge doctor', and "
-            + ClusterSetView.MISSED_REMOVAL_FIX
+            + TrustedClusterSetView.MISSED_REMOVAL_FIX
         : "";
   }
 

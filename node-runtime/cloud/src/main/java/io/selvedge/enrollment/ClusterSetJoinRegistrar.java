@@ -16,7 +16,7 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Comparator;
@@ -89,7 +89,7 @@ final class ClusterSetJoinRegistrar {
   }
 
   /** Returns whether a cluster is admitted with a root key, and the host's connectors are known. */
-  static boolean admits(ClusterSetView clusterSet, String cluster, RecordPublicKey root) {
+  static boolean admits(TrustedClusterSetView clusterSet, String cluster, RecordPublicKey root) {
     var member = clusterSet.clusters().get(cluster);
     var host = clusterSet.clusters().get(clusterSet.host());
     return member != null

@@ -6,15 +6,15 @@ import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.NameValueLines;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Texts;
-import io.selvedge.replication.record.EmbeddedTrustBundleReader;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.replication.record.MemberClusterTrustBundleReader;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -37,7 +37,7 @@ import java.util.stream.Stream;
  */
 record ClusterSetJoinRequest(
     MemberClusterRanges ranges,
-    RemoteCidrLimits limits,
+    AllowedRemoteClusterCidrs limits,
     Bytes secret,
     RecordPublicKey root,
     SignedRecord profile,
@@ -76,7 +76,7 @@ record ClusterSetJoinRequest(
   static ClusterSetJoinRequest sign(
       ClusterSetToken token,
       MemberClusterRanges ranges,
-      RemoteCidrLimits limits,
+      AllowedRemoteClusterCidrs limits,
       RecordPublicKey root,
       SignedRecord profile,
       Signer authority) {
@@ -94,7 +94,7 @@ record ClusterSetJoinRequest(
       return new ClusterSetJoinRequest(
           new MemberClusterRanges(
               fields.text("cluster"), cidrs(fields.text("pods")), cidrs(fields.text("reserved"))),
-          new RemoteCidrLimits(
+          new AllowedRemoteClusterCidrs(
               fields.text("cluster"), cidrs(fields.text("allowed")), cidrs(fields.text("local"))),
           fields.bytes("secret"),
           fields.recordKey("root"),
@@ -124,10 +124,10 @@ record ClusterSetJoinRequest(
     if (verifier.verify(header.writer(), signingInput(host, hostRoot), proof)
         && verifier.test(profile)
         && header.subject().equals(MemberClusterProfile.subject(cluster()))
-        && profile.scope().equals(new Scope.OfMemberCluster(cluster()))
+        && profile.scope().equals(new ReplicationScope.OfMemberCluster(cluster()))
         && profile.decodePayload() instanceof MemberClusterProfile content
         && !content.left()
-        && PublishedAuthorityRecords.view(EmbeddedTrustBundleReader.of(content), root)
+        && PublishedAuthorityRecords.view(MemberClusterTrustBundleReader.of(content), root)
             .trust()
             .isActiveAuthority(header.writer())) {
       return content;
@@ -146,10 +146,10 @@ record ClusterSetJoinRequest(
   private NameValueLines signedFields() {
     return NameValueLines.empty()
         .with("cluster", cluster())
-        .with("pods", Texts.join(",", ranges.podCidrs()))
-        .with("reserved", Texts.join(",", ranges.reservedCidrs()))
-        .with("allowed", Texts.join(",", limits.allowed()))
-        .with("local", Texts.join(",", limits.local()))
+        .with("pods", TextFormatting.join(",", ranges.podCidrs()))
+        .with("reserved", TextFormatting.join(",", ranges.reservedCidrs()))
+        .with("allowed", TextFormatting.join(",", limits.allowed()))
+        .with("local", TextFormatting.join(",", limits.local()))
         .with("secret", secret)
         .with("root", root.bytes())
         .with("profile", profile.bytes());

@@ -2,28 +2,28 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.authority.clusterset.ClusterSetRecordPresenceCheck;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
-import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.NameValueLines;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ClusterSetMembership;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
             enrollment,
             view ->
                 view.settings() != null
-                    && !StoredClusterSetRecordCheck.isLeaveUnpublished(
+                    && !ClusterSetRecordPresenceCheck.isLeaveUnpublished(
                         token.cluster(), stored, view),
             "this cluster's authority has %s yet; start its cloud node, then try again"
                 .formatted(
@@ -136,7 +136,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
    * @param reason the message, or an empty string to clear it
    */
   public void recordFailure(String reason) throws IOException {
-    var text = Texts.truncate(reason, FAILURE_LENGTH_MAX);
+    var text = TextFormatting.truncate(reason, FAILURE_LENGTH_MAX);
     if (!text.equals(failure())) {
       AtomicFile.write(file(FAILURE_FILE), text);
     }
@@ -159,7 +159,8 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
     if (!state.activeMembers().isEmpty()) {
       throw new JoinRejectedException(
           "this cluster is the host of %s, and a host cannot join another cluster set; first run 'selvedge cluster remove' for each member"
-              .formatted(Texts.join(", ", state.activeMembers(), JoinedMemberCluster::name)));
+              .formatted(
+                  TextFormatting.join(", ", state.activeMembers(), JoinedMemberCluster::name)));
     }
     var host = state.isMember() ? state.host() : null;
     if (host != null
@@ -194,13 +195,13 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
   }
 
   /** Returns the translation in this cluster's admission, even if the host has removed it. */
-  private static AddressTranslation assignedTranslation(View view) {
+  private static ClusterCidrTranslation assignedTranslation(TrustedFabricView view) {
     var admission = view.clusterSetRules().ownAdmission();
-    return admission == null ? AddressTranslation.NONE : admission.translation();
+    return admission == null ? ClusterCidrTranslation.NONE : admission.translation();
   }
 
   /** The records of a join response, and the translation that they assign to this cluster. */
-  private record AdmissionRecords(List<SignedRecord> records, AddressTranslation translation) {}
+  private record AdmissionRecords(List<SignedRecord> records, ClusterCidrTranslation translation) {}
 
   /** Returns the content of a response, after checking that this cluster's nodes would trust it. */
   private AdmissionRecords verify(
@@ -230,7 +231,7 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
     var all = new ArrayList<>(records);
     own.records().stream()
         .filter(record ->
-            record.scope() instanceof Scope.Fabric
+            record.scope() instanceof ReplicationScope.Fabric
                 && !record.type().equals(RecordType.CLUSTER_MEMBERSHIP))
         .forEach(all::add);
     // This membership record exists only for the check. It is never stored or sent.
@@ -238,8 +239,8 @@ public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
         authority
             .signer()
             .sign(
-                new Subject(token.cluster(), "membership"),
-                new Scope.Fabric(),
+                new RecordSubjectId(token.cluster(), "membership"),
+                new ReplicationScope.Fabric(),
                 new RecordVersion(own.view().epoch(), 1),
                 new ClusterSetMembership(
                     token.host(),

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.model.Bytes;
@@ -10,7 +10,7 @@ import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -59,7 +59,7 @@ public record InvitationIssuer(
     }
     var authority = enrollment.authority();
     enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
-    if (new RegistrationStore(authority.registrations()).of(node).validKeys() != null) {
+    if (new NodeKeyRegistrationStore(authority.registrations()).of(node).validKeys() != null) {
       throw new IOException(
           authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
               ? ("%s has already used its invitation, but has not confirmed that it finished"
@@ -114,7 +114,7 @@ public record InvitationIssuer(
 
   private boolean needsInvitation(String node, Instant now) throws IOException {
     var authority = enrollment.authority();
-    var registered = new RegistrationStore(authority.registrations()).of(node);
+    var registered = new NodeKeyRegistrationStore(authority.registrations()).of(node);
     return registered.validKeys() == null
         && TokenReusePolicy.read(authority, node).admits(registered.revoked())
         && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
@@ -135,7 +135,7 @@ public record InvitationIssuer(
     var authority = enrollment.authority();
     enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
     try (var _ = authority.lock()) {
-      var revoked = new RegistrationStore(authority.registrations()).of(node).revoked();
+      var revoked = new NodeKeyRegistrationStore(authority.registrations()).of(node).revoked();
       new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
     }
   }
@@ -165,7 +165,7 @@ public record InvitationIssuer(
     if (!connectors.isEmpty()
         && connectors.keySet().stream()
             .map(name -> intent.nodes().get(name))
-            .allMatch(each -> each != null && each.roles().contains(Role.AGENT))) {
+            .allMatch(each -> each != null && each.roles().contains(NodeRole.AGENT))) {
       return connectors.values().stream()
           .flatMap(List::stream)
           .limit(MAX_RELAY_ADDRESSES)

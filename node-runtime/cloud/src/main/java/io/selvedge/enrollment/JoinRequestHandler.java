@@ -4,7 +4,7 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.join.JoinResponse;
@@ -78,7 +78,7 @@ public final class JoinRequestHandler {
    * only through a tunnel, so the replacement would disconnect those that have no other connector.
    */
   private void rejectReplacementOfConnector(JoinRequest request) throws IOException {
-    var registrations = new RegistrationStore(enrollment.authority().registrations());
+    var registrations = new NodeKeyRegistrationStore(enrollment.authority().registrations());
     var current = registrations.of(request.node()).validKeys();
     if (current != null
         && !current.recordKey().equals(request.recordKey())
@@ -97,7 +97,7 @@ public final class JoinRequestHandler {
   private @Nullable RecordPublicKey consumeToken(
       JoinRequest request, BoundServiceAccountToken token) throws IOException {
     var authority = enrollment.authority();
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var node = token.node();
     var key = request.recordKey();
     var now = clock.instant();
@@ -223,7 +223,7 @@ public final class JoinRequestHandler {
   /** Registers the keys. If two hosts use the same invitation concurrently, the first one wins. */
   private void register(JoinRequest request, NodeKeys keys) throws IOException {
     var authority = enrollment.authority();
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var node = request.node();
     try (var _ = authority.lock()) {
       invitations.put(invitation(request).usedBy(keys.recordKey(), clock.instant()));

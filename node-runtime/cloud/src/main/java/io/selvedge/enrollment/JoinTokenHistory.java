@@ -6,7 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ record JoinTokenHistory(String node, List<TokenUse> uses) {
   }
 
   void write(AuthorityDirectory authority) throws IOException {
-    AtomicFile.write(file(authority, node), Texts.join("", uses, TokenUse::line));
+    AtomicFile.write(file(authority, node), TextFormatting.join("", uses, TokenUse::line));
   }
 
   /**

@@ -3,10 +3,10 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.actors.publication.ProvisionalRevocation;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.actors.publication.OfflineRevocationSigner;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.SecretDirectory;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.Community;
@@ -15,10 +15,10 @@ import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  *     the nodes come from Kubernetes
  */
 public record NodeEnrollment(
-    AuthorityDirectory authority, Path manifests, GrantAwaiter grantIssuer) {
+    AuthorityDirectory authority, Path manifests, NodeGrantWaiter grantIssuer) {
   /**
    * The time for which {@link #revoke} waits for the journal. The revocation is already in effect.
    */
@@ -81,9 +81,10 @@ public record NodeEnrollment(
   public Intent intent() throws IOException {
     var intent =
         switch (new ManifestDirectoryReader(manifests).read()) {
-          case IntentResult.Loaded(var loaded, _, _) -> loaded;
-          case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
-          case IntentResult.Rejected(var errors) -> throw OfflineGrantAwaiter.manifestError(errors);
+          case IntentLoadResult.Loaded(var loaded, _, _) -> loaded;
+          case IntentLoadResult.Unreadable(var reason) -> throw new IOException(reason);
+          case IntentLoadResult.Rejected(var errors) ->
+              throw OfflineNodeGrantIssuer.manifestError(errors);
         };
     var fabric = intent.fabric().cluster();
     if (!fabric.equals(authority.fabric())) {
@@ -106,13 +107,14 @@ public record NodeEnrollment(
             ? authority.effectiveIntent().stored(directory.name())
             : authority.effectiveIntent().preview(directory.name(), directory.declared());
     return switch (result) {
-      case IntentResult.Loaded(var loaded, _, _) -> loaded;
-      case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
-      case IntentResult.Rejected _ when manifests.equals(authority.path()) ->
+      case IntentLoadResult.Loaded(var loaded, _, _) -> loaded;
+      case IntentLoadResult.Unreadable(var reason) -> throw new IOException(reason);
+      case IntentLoadResult.Rejected _ when manifests.equals(authority.path()) ->
           throw new IOException(
               "the authority has not yet accepted a valid set of Fabric, Node and Community objects"
                   + " from the cluster; run 'selvedge status' to see the errors");
-      case IntentResult.Rejected(var errors) -> throw OfflineGrantAwaiter.manifestError(errors);
+      case IntentLoadResult.Rejected(var errors) ->
+          throw OfflineNodeGrantIssuer.manifestError(errors);
     };
   }
 
@@ -227,7 +229,7 @@ public record NodeEnrollment(
    * Revokes the keys of a node like {@link #revoke(String)}.
    *
    * @param onRegistered receives the key as soon as the registration marks it as revoked, and may
-   *     publish a {@link ProvisionalRevocation}
+   *     publish an {@link OfflineRevocationSigner}
    */
   public @Nullable RecordPublicKey revoke(String node, Consumer<RecordPublicKey> onRegistered)
       throws IOException {
@@ -252,16 +254,17 @@ public record NodeEnrollment(
   }
 
   /**
-   * Revokes the registrations of the keys that a {@link ProvisionalRevocation} has revoked, so that
-   * the authority journals the revocations. A node that has joined with other keys is not affected.
+   * Revokes the registrations of the keys that an {@link OfflineRevocationSigner} has revoked, so
+   * that the authority journals the revocations. A node that has joined with other keys is not
+   * affected.
    *
    * @return the names of the nodes that were still registered
    */
-  public List<String> adoptRevocations(View view) throws IOException {
-    var registrations = new RegistrationStore(authority.registrations());
+  public List<String> adoptRevocations(TrustedFabricView view) throws IOException {
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var adopted = new ArrayList<String>();
-    for (var record : view.stored(new Scope.Fabric())) {
-      if (ProvisionalRevocation.matches(record.header())
+    for (var record : view.stored(new ReplicationScope.Fabric())) {
+      if (OfflineRevocationSigner.matches(record.header())
           && view.isAuthority(record.writer())
           && record.payload() instanceof Revocation(var key, _, var owner)
           && owner != null) {
@@ -281,7 +284,7 @@ public record NodeEnrollment(
   private @Nullable NodeKeys revokeRegistration(String node) throws IOException {
     TokenReusePolicy.DENY_ALL.write(authority, node);
     authority.invitations().delete(node);
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var revoked = registrations.of(node).withKeysRevoked();
     if (revoked.keys() != null) {
       registrations.put(node, revoked);
@@ -291,7 +294,7 @@ public record NodeEnrollment(
 
   /** Waits until the authority has journaled the revocation of a node's keys, if one is pending. */
   void awaitPendingRevocation(String node) throws IOException {
-    var registered = new RegistrationStore(authority.registrations()).of(node);
+    var registered = new NodeKeyRegistrationStore(authority.registrations()).of(node);
     var keys = registered.keys();
     if (keys != null && registered.isRevocationPending()) {
       awaitRevoked(node, keys.recordKey());
@@ -309,7 +312,7 @@ public record NodeEnrollment(
   }
 
   private void clearKeys(String node, RecordPublicKey key) throws IOException {
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     try (var _ = authority.lock()) {
       var now = registrations.of(node);
       if (now.keys() != null && now.keys().recordKey().equals(key)) {
@@ -321,13 +324,13 @@ public record NodeEnrollment(
   /**
    * Returns whether the key's revocation is published, or the key never had a published grant.
    *
-   * @param provisional whether a {@link ProvisionalRevocation} is sufficient
+   * @param provisional whether an {@link OfflineRevocationSigner} is sufficient
    */
   private static boolean isRevokedOrUnknown(
       RecordPublicKey key, List<SignedRecord> published, boolean provisional) {
     return !grants(published).containsKey(key)
         || published.stream()
-            .filter(record -> provisional || !ProvisionalRevocation.matches(record.header()))
+            .filter(record -> provisional || !OfflineRevocationSigner.matches(record.header()))
             .anyMatch(record ->
                 record.decodePayload() instanceof Revocation(var revoked, _, _)
                     && revoked.equals(key));

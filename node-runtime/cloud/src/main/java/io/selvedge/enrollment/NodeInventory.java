@@ -3,14 +3,14 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.enrollment.NodeInventoryEntry.Stage;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeInventory(
     Intent intent,
-    RegistrationStore.Snapshot registered,
+    NodeKeyRegistrationStore.Snapshot registered,
     Collection<String> invited,
-    View view,
+    TrustedFabricView view,
     SortedMap<String, X509Certificate> certificates) {
   public NodeInventory {
     invited = List.copyOf(invited);
-    certificates = Immutable.sortedMap(certificates);
+    certificates = ImmutableCopies.sortedMap(certificates);
   }
 
   /**
@@ -48,7 +48,7 @@ public record NodeInventory(
   public static NodeInventory read(
       NodeEnrollment enrollment, Collection<SignedRecord> records, Instant now) throws IOException {
     var authority = enrollment.authority();
-    var registered = new RegistrationStore(authority.registrations()).read();
+    var registered = new NodeKeyRegistrationStore(authority.registrations()).read();
     var invited = new TreeSet<String>();
     authority
         .invitations()
@@ -67,7 +67,7 @@ public record NodeInventory(
         enrollment.effectiveIntent(),
         registered,
         invited,
-        View.of(decoded, authority.root()),
+        TrustedFabricView.of(decoded, authority.root()),
         certificates);
   }
 

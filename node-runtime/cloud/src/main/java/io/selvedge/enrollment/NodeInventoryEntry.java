@@ -5,10 +5,10 @@ package io.selvedge.enrollment;
 import io.selvedge.join.Invitation;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.SortedSet;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeInventoryEntry(
     String name,
-    SortedSet<Role> roles,
+    SortedSet<NodeRole> roles,
     String site,
     @Nullable IpAddress fabricAddress,
     Stage stage,
@@ -34,7 +34,7 @@ public record NodeInventoryEntry(
     @Nullable RecordPublicKey recordKey,
     @Nullable IkeKey ikeKey) {
   public NodeInventoryEntry {
-    roles = Immutable.sortedSet(roles);
+    roles = ImmutableCopies.sortedSet(roles);
   }
 
   /** The enrollment states, in the order in which a node passes through them. */

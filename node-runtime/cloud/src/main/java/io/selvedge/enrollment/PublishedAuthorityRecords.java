@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.authority.clusterset.ClusterSetRecordPresenceCheck;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
-import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Intent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The records that this cluster's authority has published, and the view that results from them. */
-record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
+record PublishedAuthorityRecords(List<SignedRecord> records, TrustedFabricView view) {
 
   /**
    * Waits until the view of the published records satisfies a condition.
@@ -28,7 +28,8 @@ record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
    * @param missing the error message for the case that the condition is not satisfied in time
    */
   static PublishedAuthorityRecords await(
-      NodeEnrollment enrollment, Predicate<View> condition, String missing) throws IOException {
+      NodeEnrollment enrollment, Predicate<TrustedFabricView> condition, String missing)
+      throws IOException {
     var authority = enrollment.authority();
     var trust = authority.trust();
     var root = authority.root();
@@ -55,13 +56,13 @@ record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
   }
 
   /** Returns the view of records whose signatures are already verified. */
-  static View view(Collection<SignedRecord> records, RecordPublicKey root) {
-    return View.of(SignedRecordFilters.decoded(records), root);
+  static TrustedFabricView view(Collection<SignedRecord> records, RecordPublicKey root) {
+    return TrustedFabricView.of(SignedRecordFilters.decoded(records), root);
   }
 
   /** Returns a stored state with the later joins and removals that these records contain. */
   ClusterSetState update(String self, ClusterSetState stored) {
-    return stored.recovered(self, StoredClusterSetRecordCheck.ownRecords(view), false);
+    return stored.recovered(self, ClusterSetRecordPresenceCheck.ownRecords(view), false);
   }
 
   /** Returns this cluster's ranges. The view must contain the fabric settings. */
@@ -71,8 +72,8 @@ record PublishedAuthorityRecords(List<SignedRecord> records, View view) {
   }
 
   /** Returns this cluster's limits for other clusters. The view must contain the settings. */
-  RemoteCidrLimits limits(Intent intent) {
-    return RemoteCidrLimits.of(
+  AllowedRemoteClusterCidrs limits(Intent intent) {
+    return AllowedRemoteClusterCidrs.of(
         Objects.requireNonNull(view.settings()).payload(), intent.clusterSet());
   }
 }

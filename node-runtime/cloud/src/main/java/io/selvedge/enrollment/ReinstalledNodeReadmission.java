@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import java.io.IOException;
@@ -54,7 +54,7 @@ public record ReinstalledNodeReadmission(AuthorityDirectory authority) {
     var lines = text.lines().toList();
     boolean isKnown = lines.size() >= 2 && lines.getFirst().equals(installation);
     var since = isKnown ? parse(lines.get(1), now) : now;
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var unconfirmed =
         new TreeSet<>(
             isKnown ? lines.subList(2, lines.size()) : registrations.read().byNode().keySet());
@@ -72,7 +72,7 @@ public record ReinstalledNodeReadmission(AuthorityDirectory authority) {
     }
   }
 
-  private void revokeLostKeys(RegistrationStore registrations, String node, Instant now)
+  private void revokeLostKeys(NodeKeyRegistrationStore registrations, String node, Instant now)
       throws IOException {
     try (var _ = authority.lock()) {
       var registered = registrations.of(node);

@@ -6,7 +6,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
@@ -55,7 +55,7 @@ public record ServiceAccountJoinValidator(
               .formatted(token.node()));
     }
 
-    if (node.roles().contains(Role.CLOUD)) {
+    if (node.roles().contains(NodeRole.CLOUD)) {
       throw new JoinRejectedException(
           ("%s is not an edge, and cloud nodes can join only by"
                   + " invitation; add the label %s, or run 'selvedge invite %1$s'")

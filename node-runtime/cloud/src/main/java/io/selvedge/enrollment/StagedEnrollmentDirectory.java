@@ -5,11 +5,11 @@ package io.selvedge.enrollment;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
   static StagedEnrollmentDirectory start(
       String name, Path target, AuthorityDirectory authority, SecureRandom random)
       throws IOException {
-    var registrations = new RegistrationStore(authority.registrations());
+    var registrations = new NodeKeyRegistrationStore(authority.registrations());
     var validKeys = registrations.of(name).validKeys();
     if (validKeys != null && !EnrollmentDirectoryBuilder.hasKeys(target)) {
       throw alreadyRegistered(name);
@@ -50,7 +50,7 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
    */
   void finish(NodeGrant grant, List<SignedRecord> published, AuthorityDirectory authority)
       throws IOException {
-    if (grant.roles().contains(Role.CLOUD)) {
+    if (grant.roles().contains(NodeRole.CLOUD)) {
       directory.files().put(AuthorityDirectories.KEY_FILE, authority.keyPem());
     }
     try {

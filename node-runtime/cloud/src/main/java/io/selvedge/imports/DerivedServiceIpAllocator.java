@@ -60,7 +60,7 @@ public final class DerivedServiceIpAllocator {
    * @param complete whether the node has had time to load all its records; until then, a missing
    *     Service of the previous run is not deleted
    */
-  public record DesiredServices(List<DerivedService> services, boolean complete) {
+  public record DesiredServices(List<DerivedClusterIpService> services, boolean complete) {
     public static final DesiredServices UNKNOWN = new DesiredServices(List.of(), false);
   }
 
@@ -126,7 +126,7 @@ public final class DerivedServiceIpAllocator {
   }
 
   private List<IpAddress> addresses(
-      DerivedService service, Collection<Cidr> cidrs, UsedAddresses used) {
+      DerivedClusterIpService service, Collection<Cidr> cidrs, UsedAddresses used) {
     var before = allocated.get(service.id());
     var current = before == null ? List.<IpAddress>of() : before.clusterIps();
     var addresses = new ArrayList<IpAddress>();

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
 import java.time.Instant;
 import java.util.List;
@@ -23,9 +23,9 @@ public record ImportedGlobalService(
     boolean headless,
     SortedSet<ServiceSpec.Port> ports,
     List<Exporter> exporters,
-    List<ConditionCause> conflicts,
-    List<DerivedService> derived,
-    @Nullable ConditionCause exportProblem) {
+    List<ServiceExportConditionReason> conflicts,
+    List<DerivedClusterIpService> derived,
+    @Nullable ServiceExportConditionReason exportProblem) {
 
   /**
    * One cluster that exports the service.

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.imports;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
 import java.util.Collections;
 import java.util.List;
@@ -31,11 +31,11 @@ public record PlannedServiceImport(
     MergedExportProperties properties,
     List<IpFamily> families,
     List<IpAddress> ips,
-    @Nullable DerivedService derived,
+    @Nullable DerivedClusterIpService derived,
     List<String> clusters,
     List<ImportedEndpoint> endpoints,
-    List<ConditionCause> conflicts,
-    @Nullable ConditionCause notReady,
+    List<ServiceExportConditionReason> conflicts,
+    @Nullable ServiceExportConditionReason notReady,
     boolean exportedLocally) {
 
   /**

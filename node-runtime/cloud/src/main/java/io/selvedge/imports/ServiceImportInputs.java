@@ -7,17 +7,17 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.service.DampedPeerState;
-import io.selvedge.plan.service.EndpointCandidate;
-import io.selvedge.plan.service.EndpointSelector.Verdict;
+import io.selvedge.plan.service.FlapDampedLinkState;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceEndpointCandidate;
+import io.selvedge.plan.service.ServiceEndpointSelector.Verdict;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.ImportedServices;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
@@ -43,10 +43,10 @@ final class ServiceImportInputs {
   private static final int MAX_DERIVED_SERVICES = 5_000;
 
   final ServiceDnsSnapshot facts;
-  final ClusterSetView clusterSet;
+  final TrustedClusterSetView clusterSet;
 
   /** The connectors of this cluster that are not known to be down, the local node first. */
-  final List<Subject> connectors;
+  final List<RecordSubjectId> connectors;
 
   final List<RemoteClusterRoutes> routes;
 
@@ -74,8 +74,8 @@ final class ServiceImportInputs {
         settings.stream()
             .flatMap(each -> each.connectors().keySet().stream())
             .filter(each ->
-                facts.links().getOrDefault(each, DampedPeerState.STABLE).state()
-                    != DampedPeerState.State.DOWN)
+                facts.links().getOrDefault(each, FlapDampedLinkState.STABLE).state()
+                    != FlapDampedLinkState.State.DOWN)
             .sorted(Comparator.comparing(each -> !each.equals(facts.plan().self())))
             .toList();
     this.routes = connectors.stream().map(view::clusterRoutes).toList();
@@ -134,7 +134,7 @@ final class ServiceImportInputs {
   }
 
   /** Returns the endpoints of a local Service that are ready and whose node responds. */
-  List<EndpointCandidate> workingEndpoints(String id) {
+  List<ServiceEndpointCandidate> workingEndpoints(String id) {
     frontends = frontends == null ? facts.frontendTable() : frontends;
     var planner = frontends == null ? null : frontends.planner(id);
     return planner == null
@@ -149,7 +149,7 @@ final class ServiceImportInputs {
    * Returns why other clusters can reach none of a local Service's working endpoints, or null if
    * they can reach one, or there are no endpoints or no cluster set.
    */
-  @Nullable String sharingProblem(List<EndpointCandidate> working) {
+  @Nullable String sharingProblem(List<ServiceEndpointCandidate> working) {
     var own = clusterSet.own();
     if (own == null || own.profile() == null || working.isEmpty()) {
       return null;
@@ -167,7 +167,7 @@ final class ServiceImportInputs {
   }
 
   /** Returns the address at which other clusters reach one of the working endpoints. */
-  private @Nullable IpAddress exportedAddress(EndpointCandidate endpoint) {
+  private @Nullable IpAddress exportedAddress(ServiceEndpointCandidate endpoint) {
     return frontends == null ? null : frontends.locality().addressForOtherClusters(endpoint);
   }
 
@@ -246,7 +246,7 @@ final class ServiceImportInputs {
   }
 
   /** Returns the derived Service that leads to the nearest endpoints of a global service. */
-  DerivedService derive(String name, GlobalService service) {
+  DerivedClusterIpService derive(String name, GlobalService service) {
     var ports = service.ports();
     var used = familiesOf(service);
     var endpoints = service.endpoints();
@@ -263,7 +263,7 @@ final class ServiceImportInputs {
         targets.entrySet().stream()
             .map(each -> ImportedEndpoint.of(each.getKey(), each.getValue()))
             .toList();
-    return new DerivedService(
+    return new DerivedClusterIpService(
         service.namespace(), name, ports, service.affinitySeconds(), used, backends);
   }
 

@@ -3,12 +3,12 @@
 package io.selvedge.imports;
 
 import io.selvedge.imports.ImportedEndpoint.Location;
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.EndpointCandidate;
+import io.selvedge.plan.service.ServiceEndpointCandidate;
 import io.selvedge.replication.service.ClusterSetService;
 import io.selvedge.replication.service.GlobalService;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param working the working endpoints of the local Service of that name
  */
 record ServiceImportPlanner(
-    ClusterSetService service, List<EndpointCandidate> working, ServiceImportInputs inputs) {
+    ClusterSetService service, List<ServiceEndpointCandidate> working, ServiceImportInputs inputs) {
 
   /** Returns the exporting clusters, sorted by name. */
   List<String> clusters() {
@@ -40,10 +40,10 @@ record ServiceImportPlanner(
    * all IP families of this cluster, because Kubernetes cannot remove the primary family of a
    * Service without changing the other address.
    */
-  @Nullable DerivedService derivedService() {
+  @Nullable DerivedClusterIpService derivedService() {
     return service.isHeadless() || commonFamilies().isEmpty()
         ? null
-        : new DerivedService(
+        : new DerivedClusterIpService(
             service.namespace(),
             DerivedServiceNames.clusterSet(service.name()),
             service.ports(),
@@ -65,7 +65,7 @@ record ServiceImportPlanner(
    *
    * @param derived the {@link #derivedService}, or null if it exceeds the limit
    */
-  PlannedServiceImport plan(@Nullable DerivedService derived) {
+  PlannedServiceImport plan(@Nullable DerivedClusterIpService derived) {
     var common = commonFamilies();
     var ips = service.addresses(derived == null ? null : inputs.local(derived.id()));
     return new PlannedServiceImport(
@@ -89,9 +89,10 @@ record ServiceImportPlanner(
         service.exporters().stream().anyMatch(each -> !each.isRemote()));
   }
 
-  private @Nullable ConditionCause notReady(@Nullable DerivedService derived, List<IpAddress> ips) {
+  private @Nullable ServiceExportConditionReason notReady(
+      @Nullable DerivedClusterIpService derived, List<IpAddress> ips) {
     if (commonFamilies().isEmpty()) {
-      return new ConditionCause(
+      return new ServiceExportConditionReason(
           "IPFamilyNotSupported",
           "no export has an IP family of this cluster: add %s to spec.ipFamilies of an exported Service"
               .formatted(supportedFamilies().getFirst().apiName()));
@@ -99,7 +100,7 @@ record ServiceImportPlanner(
     if (service.isHeadless() || !ips.isEmpty()) {
       return null;
     }
-    return new ConditionCause(
+    return new ServiceExportConditionReason(
         "Pending",
         derived == null
             ? "the import has no ClusterSet IP, because the limit of derived Services is reached:"

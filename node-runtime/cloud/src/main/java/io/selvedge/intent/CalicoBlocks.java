@@ -3,10 +3,10 @@
 package io.selvedge.intent;
 
 import io.selvedge.intent.CidrOverlapIndex.OwnedCidr;
-import io.selvedge.intent.DeclaredObject.OfCalicoBlock;
-import io.selvedge.intent.DeclaredObject.OfCalicoPool;
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoBlock;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoPool;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.Map;
@@ -64,9 +64,9 @@ final class CalicoBlocks {
           && node.isEdge()
           && objects.isEffective(node)) {
         if (objects.isUnchanged(block) && !objects.isUnchanged(node)) {
-          objects.reject(node, ConflictErrors.overlap(other, own));
+          objects.reject(node, ManifestConflictErrors.overlap(other, own));
         } else {
-          objects.report(ConflictErrors.overlap(own, other));
+          objects.report(ManifestConflictErrors.overlap(own, other));
         }
       }
     }
@@ -83,7 +83,8 @@ final class CalicoBlocks {
       blocks.stream()
           .filter(block -> block.cidr().value().overlaps(pool.value().cidr()))
           .forEach(block ->
-              objects.report(ConflictErrors.overlap(new OwnedCidr(block, block.cidr()), other)));
+              objects.report(
+                  ManifestConflictErrors.overlap(new OwnedCidr(block, block.cidr()), other)));
     }
   }
 }

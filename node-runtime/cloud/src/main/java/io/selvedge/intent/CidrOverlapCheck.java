@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCalicoPool;
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfMemberCluster;
-import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfServiceCidr;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoPool;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfMemberCluster;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent.PodPool;
 import java.util.List;
 import java.util.stream.Stream;
@@ -123,7 +123,7 @@ final class CidrOverlapCheck {
         checkWithoutPods(
             node, calico.isCalicoPresent() || fabric.cni() == Cni.CALICO ? List.of() : errors);
       } else if (!errors.isEmpty() && objects.canFallBack(fabric) && objects.isUnchanged(node)) {
-        objects.reject(fabric, ConflictErrors.podCidrExcluded(fabric, node));
+        objects.reject(fabric, ManifestConflictErrors.podCidrExcluded(fabric, node));
         return;
       } else {
         errors.forEach(error -> objects.reject(node, error));

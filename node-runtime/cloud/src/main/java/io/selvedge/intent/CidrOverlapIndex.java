@@ -15,7 +15,7 @@ final class CidrOverlapIndex {
   private final TreeMap<Cidr, OwnedCidr> claims = new TreeMap<>();
 
   /** A CIDR and the manifest object that declares it. */
-  record OwnedCidr(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {}
+  record OwnedCidr(DeclaredManifestObject owner, ValueWithLocation<Cidr> cidr) {}
 
   CidrOverlapIndex(EffectiveManifestObjects objects) {
     this.objects = objects;
@@ -25,7 +25,7 @@ final class CidrOverlapIndex {
    * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is
    * rejected instead.
    */
-  void claim(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
+  void claim(DeclaredManifestObject owner, ValueWithLocation<Cidr> cidr) {
     if (overlapping(cidr.value()) == null) {
       claims.put(cidr.value(), new OwnedCidr(owner, cidr));
     } else {
@@ -34,15 +34,15 @@ final class CidrOverlapIndex {
   }
 
   /** Rejects one of the two owners if a CIDR overlaps an entry. Does not add the CIDR. */
-  void check(DeclaredObject owner, ValueWithLocation<Cidr> cidr) {
+  void check(DeclaredManifestObject owner, ValueWithLocation<Cidr> cidr) {
     var claim = new OwnedCidr(owner, cidr);
     var other = overlapping(cidr.value());
     if (other != null && objects.isEffective(other.owner())) {
       objects.rejectEither(
           owner,
-          ConflictErrors.overlap(claim, other),
+          ManifestConflictErrors.overlap(claim, other),
           other.owner(),
-          ConflictErrors.overlap(other, claim));
+          ManifestConflictErrors.overlap(other, claim));
     }
   }
 

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCalicoBlock;
-import io.selvedge.intent.DeclaredObject.OfCalicoPool;
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoBlock;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoPool;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudNetwork.Cni;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.ServiceSpec;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,12 +61,12 @@ final class CloudNetworkAssembler {
    * gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every
    * node of such a cloud, and not all of them should host the authority.
    */
-  SortedSet<Role> roles(OfNode node) {
+  SortedSet<NodeRole> roles(OfNode node) {
     var roles = node.node().roles();
     return fabric.cni() != Cni.SELVEDGE
-            && roles.equals(Set.of(Role.CLOUD))
+            && roles.equals(Set.of(NodeRole.CLOUD))
             && !node.cniMetadata().authority()
-        ? new TreeSet<>(Set.of(Role.AGENT))
+        ? new TreeSet<>(Set.of(NodeRole.AGENT))
         : roles;
   }
 
@@ -74,10 +74,10 @@ final class CloudNetworkAssembler {
     return ValueWithLocation.values(node.podCidrsUnder(fabric.cni()));
   }
 
-  CloudToEdgeAccess access(OfNode node) {
+  CloudToEdgeAccessSettings access(OfNode node) {
     return node.isEdge()
-        ? new CloudToEdgeAccess(node.node().cloudAccess().denied(), addresses(node))
-        : CloudToEdgeAccess.PODS_ONLY;
+        ? new CloudToEdgeAccessSettings(node.node().cloudAccess().denied(), addresses(node))
+        : CloudToEdgeAccessSettings.PODS_ONLY;
   }
 
   /**
@@ -111,7 +111,7 @@ final class CloudNetworkAssembler {
     return servers;
   }
 
-  CloudNetwork network(SortedMap<IpAddress, Integer> apiServers) {
+  CloudPodNetworkSettings network(SortedMap<IpAddress, Integer> apiServers) {
     var pods = new ArrayList<>(pools());
     var hosts = new TreeMap<IpAddress, IpAddress>();
     for (var node : nodes) {
@@ -119,7 +119,7 @@ final class CloudNetworkAssembler {
         continue;
       }
       var own = podCidrs(node);
-      if (fabric.cni() != Cni.SELVEDGE || !node.node().roles().contains(Role.CONNECTOR)) {
+      if (fabric.cni() != Cni.SELVEDGE || !node.node().roles().contains(NodeRole.CONNECTOR)) {
         pods.addAll(own);
       }
       if (own.isEmpty() && fabric.cni() == Cni.CALICO) {
@@ -132,7 +132,7 @@ final class CloudNetworkAssembler {
                     "wait until Calico runs on this node, and make sure"
                         + " that the IPPool sets ipipMode or vxlanMode"));
       }
-      if (!own.isEmpty() && node.node().roles().contains(Role.CONNECTOR)) {
+      if (!own.isEmpty() && node.node().roles().contains(NodeRole.CONNECTOR)) {
         reportGatewayConflicts(own);
       }
       for (var address : addresses(node)) {
@@ -183,7 +183,7 @@ final class CloudNetworkAssembler {
                             + " whose first address is outside the IPPools")));
   }
 
-  private CloudNetwork truncateToFit(
+  private CloudPodNetworkSettings truncateToFit(
       SortedSet<Cidr> pods,
       SortedMap<IpAddress, IpAddress> hosts,
       SortedMap<IpAddress, Integer> apiServers) {
@@ -209,7 +209,7 @@ final class CloudNetworkAssembler {
               ? size(pods.removeLast().base())
               : 2 * size(hosts.pollLastEntry().getKey());
     }
-    return new CloudNetwork(fabric.cni(), pods, hosts, apiServers);
+    return new CloudPodNetworkSettings(fabric.cni(), pods, hosts, apiServers);
   }
 
   private static int size(IpAddress address) {

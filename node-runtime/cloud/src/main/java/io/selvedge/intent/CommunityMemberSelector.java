@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.LabelSelector;
-import io.selvedge.model.NodeSelection;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -26,22 +26,22 @@ import org.jspecify.annotations.Nullable;
  * with each selector, and a changed selector with the Nodes that have its labels. Not thread-safe.
  */
 final class CommunityMemberSelector {
-  private final InvertedIndex<String, DeclaredObject> nodesByLabel =
-      new InvertedIndex<>(node -> Texts.of(((OfNode) node).labels().entrySet()));
+  private final InvertedIndex<String, DeclaredManifestObject> nodesByLabel =
+      new InvertedIndex<>(node -> TextFormatting.of(((OfNode) node).labels().entrySet()));
 
   /** The selections in effect, by the name of the declared Community. */
-  private final Map<String, NodeSelection> selections = new HashMap<>();
+  private final Map<String, CommunityNodeSelector> selections = new HashMap<>();
 
   /** The names of the selected edges, by the name of the resulting Community. */
   private final Map<String, Set<String>> selected = new HashMap<>();
 
-  private PersistentSortedMap<String, DeclaredObject> nodes = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, DeclaredManifestObject> nodes = PersistentSortedMap.empty();
   private PersistentSortedMap<String, CommunityIntent> listed = PersistentSortedMap.empty();
   private PersistentSortedMap<String, CommunityIntent> complete = PersistentSortedMap.empty();
   private String prefix = "";
 
   /** Returns the intent with the selected members, given one with only the listed members. */
-  Intent addTo(Intent intent, LastGoodObjects good) {
+  Intent addTo(Intent intent, LastGoodManifestObjects good) {
     var currentNodes = good.ofKind(IntentObjectKind.NODE);
     var current = PersistentSortedMap.copyOf(intent.communities());
     var changedCommunities = current.changedKeys(listed);
@@ -91,7 +91,7 @@ final class CommunityMemberSelector {
   }
 
   /** Returns the keys of the Nodes that a selection may select. */
-  private Collection<String> candidates(NodeSelection selection) {
+  private Collection<String> candidates(CommunityNodeSelector selection) {
     return selection.selector().requirements().stream()
         .filter(each -> each.operator() == LabelSelector.Operator.IN && each.values().size() == 1)
         .<Set<String>>map(
@@ -101,7 +101,7 @@ final class CommunityMemberSelector {
   }
 
   private static @Nullable String communityOf(
-      String name, NodeSelection selection, @Nullable DeclaredObject object) {
+      String name, CommunityNodeSelector selection, @Nullable DeclaredManifestObject object) {
     return object instanceof OfNode node && node.isEdge()
         ? selection.communityOf(name, node.labels())
         : null;
@@ -110,8 +110,8 @@ final class CommunityMemberSelector {
   /** Adds a Node to the Community for which it is selected, or removes it. */
   private void update(
       String name,
-      NodeSelection selection,
-      @Nullable DeclaredObject object,
+      CommunityNodeSelector selection,
+      @Nullable DeclaredManifestObject object,
       boolean add,
       Set<String> changed) {
     var community = communityOf(name, selection, object);

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCommunity;
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfLab;
-import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfPolicy;
-import io.selvedge.intent.RejectedChangeAccessRemoval.NodeLabels;
+import io.selvedge.intent.DeclaredManifestObject.OfCommunity;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfLab;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfPolicy;
+import io.selvedge.intent.RestrictionsFromInvalidManifest.NodeLabels;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * declared version, or the last valid version if the declared version is rejected.
  */
 final class EffectiveManifestObjects {
-  static final String FABRIC = DeclaredObject.key("Fabric", "");
+  static final String FABRIC = DeclaredManifestObject.key("Fabric", "");
 
-  private final LastGoodObjects last;
-  private final TreeMap<String, DeclaredObject> effective = new TreeMap<>();
+  private final LastGoodManifestObjects last;
+  private final TreeMap<String, DeclaredManifestObject> effective = new TreeMap<>();
   private final SortedSet<ManifestError> errors = new TreeSet<>();
   private final Set<String> rejected = new HashSet<>();
   private int rejectionCount;
@@ -40,7 +40,7 @@ final class EffectiveManifestObjects {
   private boolean incomplete;
 
   EffectiveManifestObjects(
-      String source, IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
+      String source, IntentSourceReadResult.Snapshot declared, LastGoodManifestObjects last) {
     this(declared, last);
     if (!effective.containsKey(FABRIC)) {
       restoreFabric(source);
@@ -48,7 +48,7 @@ final class EffectiveManifestObjects {
   }
 
   /** Tracks a part of the objects that does not include the Fabric. */
-  EffectiveManifestObjects(IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
+  EffectiveManifestObjects(IntentSourceReadResult.Snapshot declared, LastGoodManifestObjects last) {
     this.last = last;
     addAll(declared);
   }
@@ -61,7 +61,7 @@ final class EffectiveManifestObjects {
       errors.add(rejection.error().withClusterName(cluster));
       if (rejection.key().isEmpty()) {
         unparsedFiles.add(rejection.error().file());
-        if (!(rejection.restriction() instanceof RejectedChangeAccessRemoval.FileFullyRead)) {
+        if (!(rejection.restriction() instanceof RestrictionsFromInvalidManifest.FileFullyRead)) {
           unreadableFiles.add(rejection.error().file());
         }
       } else {
@@ -92,7 +92,7 @@ final class EffectiveManifestObjects {
         .orElse(ManifestError.UNKNOWN_CLUSTER);
   }
 
-  private void add(DeclaredObject declaration) {
+  private void add(DeclaredManifestObject declaration) {
     var key = declaration.key();
 
     var before = effective.putIfAbsent(key, declaration);
@@ -106,7 +106,7 @@ final class EffectiveManifestObjects {
     var extra = isOld ? before : declaration;
     var first = isOld ? declaration : before;
     incomplete = true;
-    errors.add(ConflictErrors.declaredTwice(extra, first));
+    errors.add(ManifestConflictErrors.declaredTwice(extra, first));
   }
 
   /**
@@ -119,12 +119,12 @@ final class EffectiveManifestObjects {
       effective.put(FABRIC, before);
     }
     if (!incomplete && !rejected.contains(FABRIC)) {
-      errors.add(ConflictErrors.noFabric(source));
+      errors.add(ManifestConflictErrors.noFabric(source));
     }
   }
 
   /** Returns the effective declaration with the given key, or null if there is none. */
-  @Nullable DeclaredObject get(String key) {
+  @Nullable DeclaredManifestObject get(String key) {
     return effective.get(key);
   }
 
@@ -133,7 +133,7 @@ final class EffectiveManifestObjects {
    * Conflict checks reject the later of two declarations, so this order makes them reject the one
    * that changed.
    */
-  <T extends DeclaredObject> List<T> all(Class<T> kind) {
+  <T extends DeclaredManifestObject> List<T> all(Class<T> kind) {
     var all = new ArrayList<T>();
     var changed = new ArrayList<T>();
     inKeyOrder(kind).forEach(each -> (isUnchanged(each) ? all : changed).add(each));
@@ -142,7 +142,7 @@ final class EffectiveManifestObjects {
   }
 
   /** Returns the declarations of one kind that are in effect, which is faster than {@link #all}. */
-  <T extends DeclaredObject> List<T> inKeyOrder(Class<T> kind) {
+  <T extends DeclaredManifestObject> List<T> inKeyOrder(Class<T> kind) {
     return effective.values().stream().filter(kind::isInstance).map(kind::cast).toList();
   }
 
@@ -150,7 +150,7 @@ final class EffectiveManifestObjects {
    * Rejects a declaration and falls back to the object's last valid version. If there is no
    * different earlier version, the object is dropped.
    */
-  void reject(DeclaredObject declaration, ManifestError error) {
+  void reject(DeclaredManifestObject declaration, ManifestError error) {
     var key = declaration.key();
     errors.add(error);
     rejectionCount++;
@@ -168,7 +168,10 @@ final class EffectiveManifestObjects {
    * otherwise the first.
    */
   void rejectEither(
-      DeclaredObject one, ManifestError oneError, DeclaredObject other, ManifestError otherError) {
+      DeclaredManifestObject one,
+      ManifestError oneError,
+      DeclaredManifestObject other,
+      ManifestError otherError) {
     if (isUnchanged(one) && !isUnchanged(other)) {
       reject(other, otherError);
     } else {
@@ -201,7 +204,7 @@ final class EffectiveManifestObjects {
   SortedSet<String> restrictAccess(IntentSourceReadResult.Snapshot declared, String cluster) {
     for (var declaration : declared.declarations()) {
       if (!isEffective(declaration)) {
-        var restriction = RejectedChangeAccessRemoval.of(declaration);
+        var restriction = RestrictionsFromInvalidManifest.of(declaration);
         // A duplicate is no newer version, so its labels replace nothing.
         restrict(
             declaration.key(),
@@ -215,7 +218,7 @@ final class EffectiveManifestObjects {
     var deletedMembers = new HashSet<String>();
     for (var rejection : declared.rejections()) {
       restrict(rejection.key(), rejection.restriction());
-      if (rejection.restriction() instanceof RejectedChangeAccessRemoval.NodeDeleted
+      if (rejection.restriction() instanceof RestrictionsFromInvalidManifest.NodeDeleted
           && get(rejection.key()) instanceof OfNode node) {
         deletedNodes.add(node.node().name());
         deletedMembers.add(cluster + "." + node.node().name());
@@ -225,7 +228,8 @@ final class EffectiveManifestObjects {
       for (var community : all(OfCommunity.class)) {
         var remaining = new HashSet<>(ValueWithLocation.values(community.members()));
         remaining.removeAll(deletedMembers);
-        restrict(community.key(), new RejectedChangeAccessRemoval.ReducedMembers(remaining, null));
+        restrict(
+            community.key(), new RestrictionsFromInvalidManifest.ReducedMembers(remaining, null));
       }
     }
     return deletedNodes;
@@ -239,14 +243,14 @@ final class EffectiveManifestObjects {
     for (var rejection : declared.rejections()) {
       var now = get(rejection.key());
       if (rejection.restriction()
-              instanceof RejectedChangeAccessRemoval.InvalidPolicy(var substitute)
+              instanceof RestrictionsFromInvalidManifest.InvalidPolicy(var substitute)
           && (now == null || (now instanceof OfPolicy policy && policy.isSubstitute()))) {
         effective.put(rejection.key(), substitute);
       }
     }
   }
 
-  private void restrict(String key, @Nullable RejectedChangeAccessRemoval restriction) {
+  private void restrict(String key, @Nullable RestrictionsFromInvalidManifest restriction) {
     if (restriction != null) {
       effective.computeIfPresent(key, (_, object) -> restriction.applyTo(object));
     }
@@ -258,7 +262,7 @@ final class EffectiveManifestObjects {
   }
 
   /** Returns whether a declaration has the same content as the object's last valid version. */
-  boolean isUnchanged(DeclaredObject declaration) {
+  boolean isUnchanged(DeclaredManifestObject declaration) {
     return last.containsSame(declaration);
   }
 
@@ -266,14 +270,14 @@ final class EffectiveManifestObjects {
    * Returns whether the object has a last valid version that differs from this declaration and can
    * replace it.
    */
-  boolean canFallBack(DeclaredObject declaration) {
+  boolean canFallBack(DeclaredManifestObject declaration) {
     return last.objects().containsKey(declaration.key()) && !isUnchanged(declaration);
   }
 
   /**
    * Returns whether a declaration is still in effect, which means that it has not been rejected.
    */
-  boolean isEffective(DeclaredObject declaration) {
+  boolean isEffective(DeclaredManifestObject declaration) {
     return declaration.equals(get(declaration.key()));
   }
 
@@ -297,13 +301,13 @@ final class EffectiveManifestObjects {
   }
 
   /** Returns the effective objects, for use as the last valid versions in the next assembly. */
-  LastGoodObjects toLastGood() {
-    return new LastGoodObjects(effective, last.hosts());
+  LastGoodManifestObjects toLastGood() {
+    return new LastGoodManifestObjects(effective, last.hosts());
   }
 
   /** Returns the effective objects together with the objects of other kinds. */
-  LastGoodObjects toLastGood(LastGoodObjects others) {
-    return new LastGoodObjects(
+  LastGoodManifestObjects toLastGood(LastGoodManifestObjects others) {
+    return new LastGoodManifestObjects(
         PersistentSortedMap.copyOf(others.objects()).withAll(effective), others.hosts());
   }
 }

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,12 +31,14 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
    * CIDR automatically. Checks the ranges of other clusters, Kubernetes ServiceCIDRs and Calico
    * IPPools.
    */
-  public IntentResult check(IntentResult result) {
+  public IntentLoadResult check(IntentLoadResult result) {
     if (fabricCidr != null
-        && result instanceof IntentResult.Loaded(var intent, var errors, var good)
+        && result instanceof IntentLoadResult.Loaded(var intent, var errors, var good)
         && intent.fabric().fabricCidr() == null) {
-      return new IntentResult.Loaded(
-          intent, Immutable.concat(errors, new ReservedCidrs(good).overlapping(fabricCidr)), good);
+      return new IntentLoadResult.Loaded(
+          intent,
+          ImmutableCopies.concat(errors, new ReservedCidrs(good).overlapping(fabricCidr)),
+          good);
     }
     return result;
   }
@@ -66,7 +68,7 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
     }
     return Stream.concat(fabric.clusterCidrs().stream(), fabric.serviceCidrs().stream())
         .filter(range -> range.value().overlaps(own))
-        .map(range -> ConflictErrors.overlapsFabricCidr(range, own))
+        .map(range -> ManifestConflictErrors.overlapsFabricCidr(range, own))
         .findFirst()
         .orElse(null);
   }

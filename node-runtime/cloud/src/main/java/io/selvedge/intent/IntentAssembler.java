@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.Connector;
-import io.selvedge.intent.DeclaredObject.OfCommunity;
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfMemberCluster;
-import io.selvedge.intent.DeclaredObject.OfNode;
-import io.selvedge.intent.DeclaredObject.OfService;
+import io.selvedge.intent.DeclaredManifestObject.Connector;
+import io.selvedge.intent.DeclaredManifestObject.OfCommunity;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfMemberCluster;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfService;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.ClusterSetIntent;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -19,8 +19,8 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.Role;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -58,7 +58,7 @@ public final class IntentAssembler {
   private static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][-.a-z0-9]{0,252}");
 
   private final EffectiveManifestObjects objects;
-  private final LastGoodObjects last;
+  private final LastGoodManifestObjects last;
   private final Cache cache;
   private boolean hasServiceConflicts;
 
@@ -72,7 +72,7 @@ public final class IntentAssembler {
         new MemoizingCache<>();
     private final MemoizingCache<List<Object>, Assembly> withoutPolicies = new MemoizingCache<>();
     private final PolicyAssembler.Cache policies = new PolicyAssembler.Cache();
-    private @Nullable IncrementalIntentAssembly incremental;
+    private @Nullable IncrementalIntentAssembler incremental;
     private @Nullable CommunityMemberSelector selector;
   }
 
@@ -82,43 +82,50 @@ public final class IntentAssembler {
    * @param isStable whether no Services conflict, and another assembly with the accepted objects as
    *     the last valid versions would have the same result
    */
-  private record Assembly(IntentResult result, boolean isStable) {}
+  private record Assembly(IntentLoadResult result, boolean isStable) {}
 
-  private IntentAssembler(EffectiveManifestObjects objects, LastGoodObjects last, Cache cache) {
+  private IntentAssembler(
+      EffectiveManifestObjects objects, LastGoodManifestObjects last, Cache cache) {
     this.cache = cache;
     this.objects = objects;
     this.last = last;
   }
 
   /**
-   * Assembles an intent from the objects of a source. Returns {@link IntentResult.Loaded}, or
-   * {@link IntentResult.Rejected} if there is no valid Fabric with a usable connector.
+   * Assembles an intent from the objects of a source. Returns {@link IntentLoadResult.Loaded}, or
+   * {@link IntentLoadResult.Rejected} if there is no valid Fabric with a usable connector.
    *
    * @param source the name of the source, for errors that have no specific location
    * @param last the last valid objects, with the current addresses of DNS host names
    */
-  public static IntentResult assemble(
-      String source, IntentSourceReadResult.Snapshot read, LastGoodObjects last) {
+  public static IntentLoadResult assemble(
+      String source, IntentSourceReadResult.Snapshot read, LastGoodManifestObjects last) {
     return assemble(source, read, last, new Cache());
   }
 
   /** Assembles an intent using a cache. The cache does not affect the result. */
-  public static IntentResult assemble(
-      String source, IntentSourceReadResult.Snapshot read, LastGoodObjects last, Cache cache) {
+  public static IntentLoadResult assemble(
+      String source,
+      IntentSourceReadResult.Snapshot read,
+      LastGoodManifestObjects last,
+      Cache cache) {
     var result = assembleListed(source, read, last, cache);
-    if (!(result instanceof IntentResult.Loaded(var intent, var errors, var good))) {
+    if (!(result instanceof IntentLoadResult.Loaded(var intent, var errors, var good))) {
       return result;
     }
     var selector = Objects.requireNonNullElseGet(cache.selector, CommunityMemberSelector::new);
     cache.selector = null; // An update that fails leaves it unusable.
     var selected = selector.addTo(intent, good);
     cache.selector = selector;
-    return new IntentResult.Loaded(selected, errors, good);
+    return new IntentLoadResult.Loaded(selected, errors, good);
   }
 
   /** Assembles an intent whose Communities have only their listed members. */
-  private static IntentResult assembleListed(
-      String source, IntentSourceReadResult.Snapshot read, LastGoodObjects last, Cache cache) {
+  private static IntentLoadResult assembleListed(
+      String source,
+      IntentSourceReadResult.Snapshot read,
+      LastGoodManifestObjects last,
+      Cache cache) {
     var incremental = cache.incremental;
     cache.incremental = null; // An update that fails leaves it unusable.
     var updated = incremental == null ? null : incremental.update(source, read, last);
@@ -135,9 +142,9 @@ public final class IntentAssembler {
             () -> assembleWithoutPolicies(source, declared, before, cache));
     var result = PolicyAssembler.addTo(others.result(), read, last, cache.policies);
     if (others.isStable()
-        && others.result() instanceof IntentResult.Loaded part
-        && result instanceof IntentResult.Loaded whole) {
-      cache.incremental = new IncrementalIntentAssembly(source, read, part, whole, cache.policies);
+        && others.result() instanceof IntentLoadResult.Loaded part
+        && result instanceof IntentLoadResult.Loaded whole) {
+      cache.incremental = new IncrementalIntentAssembler(source, read, part, whole, cache.policies);
     }
     return result;
   }
@@ -147,12 +154,12 @@ public final class IntentAssembler {
    *
    * @param last the last valid versions of the same objects
    */
-  static IntentResult.@Nullable Loaded assembleSubset(
-      String source, LastGoodObjects subset, LastGoodObjects last) {
+  static IntentLoadResult.@Nullable Loaded assembleSubset(
+      String source, LastGoodManifestObjects subset, LastGoodManifestObjects last) {
     var declarations = subset.objects().values().stream().toList();
     var read = new IntentSourceReadResult.Snapshot(declarations, List.of());
     return assembleWithoutPolicies(source, read, last, new Cache()).result()
-                instanceof IntentResult.Loaded loaded
+                instanceof IntentLoadResult.Loaded loaded
             && loaded
                 .good()
                 .ofKinds(IntentObjectKind.topologyKinds())
@@ -162,7 +169,10 @@ public final class IntentAssembler {
   }
 
   private static Assembly assembleWithoutPolicies(
-      String source, IntentSourceReadResult.Snapshot read, LastGoodObjects last, Cache cache) {
+      String source,
+      IntentSourceReadResult.Snapshot read,
+      LastGoodManifestObjects last,
+      Cache cache) {
     var objects = new EffectiveManifestObjects(source, read, last);
     var assembler = new IntentAssembler(objects, last, cache);
     OfFabric fabric = null;
@@ -177,12 +187,12 @@ public final class IntentAssembler {
     } while (objects.rejectionCount() > before);
     var result =
         fabric == null
-            ? new IntentResult.Rejected(objects.errors())
+            ? new IntentLoadResult.Rejected(objects.errors())
             : assembler.buildResult(fabric, read);
     return new Assembly(
         result,
         !assembler.hasServiceConflicts
-            && result instanceof IntentResult.Loaded(_, _, var good)
+            && result instanceof IntentLoadResult.Loaded(_, _, var good)
             && (objects.rejectionCount() == 0
                 || good.changedKeys(last).stream().allMatch(IntentObjectKind::isServiceKey)));
   }
@@ -216,7 +226,7 @@ public final class IntentAssembler {
       String uid = node.node().uid();
       var before = uid.isEmpty() ? null : byUid.putIfAbsent(uid, node);
       if (before != null && objects.isEffective(before)) {
-        objects.reject(node, ConflictErrors.sameUid(node, before));
+        objects.reject(node, ManifestConflictErrors.sameUid(node, before));
       }
     }
   }
@@ -228,7 +238,7 @@ public final class IntentAssembler {
       for (var address : service.clusterIps()) {
         var before = byAddress.putIfAbsent(address.value(), service);
         if (before != null && objects.isEffective(before)) {
-          objects.reject(service, ConflictErrors.sameAddress(address, before));
+          objects.reject(service, ManifestConflictErrors.sameAddress(address, before));
         }
       }
       for (var port : service.spec().ports()) {
@@ -260,12 +270,12 @@ public final class IntentAssembler {
     if (error == null) {
       return;
     }
-    var key = DeclaredObject.key("Node", connector.node().value());
+    var key = DeclaredManifestObject.key("Node", connector.node().value());
     var now = objects.get(key);
     if (objects.canFallBack(fabric)) {
       objects.reject(fabric, error);
     } else if (now == null) {
-      objects.restoreDeleted(key, ConflictErrors.connectorDeleted(connector.node()));
+      objects.restoreDeleted(key, ManifestConflictErrors.connectorDeleted(connector.node()));
     } else if (!isConnector(now) && objects.canFallBack(now)) {
       objects.reject(now, error);
     }
@@ -290,22 +300,24 @@ public final class IntentAssembler {
     }
     return connector.isPublic()
             && addresses(connector.publicAddresses(), connector.publicHosts()).isEmpty()
-        ? ConflictErrors.unresolved(connector.publicHosts().getFirst())
+        ? ManifestConflictErrors.unresolved(connector.publicHosts().getFirst())
         : null;
   }
 
-  private static boolean isConnector(DeclaredObject declaration) {
-    return declaration instanceof OfNode node && node.node().roles().contains(Role.CONNECTOR);
+  private static boolean isConnector(DeclaredManifestObject declaration) {
+    return declaration instanceof OfNode node && node.node().roles().contains(NodeRole.CONNECTOR);
   }
 
   private void reportUnresolvedHosts(List<ValueWithLocation<String>> hosts) {
     hosts.stream()
         .filter(host -> !last.hosts().containsKey(host.value()))
-        .forEach(host -> objects.report(ConflictErrors.unresolved(host)));
+        .forEach(host -> objects.report(ManifestConflictErrors.unresolved(host)));
   }
 
   private @Nullable OfNode node(String name) {
-    return objects.get(DeclaredObject.key("Node", name)) instanceof OfNode node ? node : null;
+    return objects.get(DeclaredManifestObject.key("Node", name)) instanceof OfNode node
+        ? node
+        : null;
   }
 
   private List<IpAddress> addresses(
@@ -319,7 +331,7 @@ public final class IntentAssembler {
    * Builds the intent from the accepted objects. References to missing or rejected objects are
    * omitted and reported as errors.
    */
-  private IntentResult buildResult(OfFabric fabric, IntentSourceReadResult.Snapshot read) {
+  private IntentLoadResult buildResult(OfFabric fabric, IntentSourceReadResult.Snapshot read) {
     var deletedNodes = objects.restrictAccess(read, fabric.cluster());
     var clusterSet = clusterSet(fabric, deletedNodes);
     var connectors = new TreeMap<String, List<IpAddress>>();
@@ -330,10 +342,10 @@ public final class IntentAssembler {
       if (error == null) {
         connectors.put(name, addresses(connector.publicAddresses(), connector.publicHosts()));
         if (!connector.isPublic() && objects.inKeyOrder(OfNode.class).size() > 1) {
-          objects.report(ConflictErrors.noPublicAddress(connector.node()));
+          objects.report(ManifestConflictErrors.noPublicAddress(connector.node()));
         }
       } else {
-        objects.reportUnresolved(DeclaredObject.key("Node", name), error);
+        objects.reportUnresolved(DeclaredManifestObject.key("Node", name), error);
       }
     }
     var calico = new CalicoBlocks(objects);
@@ -354,7 +366,7 @@ public final class IntentAssembler {
       communities.put(
           community.name(), new CommunityIntent(community.name(), members, community.selection()));
     }
-    var serviceSet = new AllServicesAssembler(objects, fabric, this::node, cache.services);
+    var serviceSet = new ServiceListAssembler(objects, fabric, this::node, cache.services);
     var services = serviceSet.assemble();
     var apiServers = CloudNetworkAssembler.apiServers(fabric, services);
     var known = new ArrayList<>(nodes.values());
@@ -363,9 +375,9 @@ public final class IntentAssembler {
         .apply(services, serviceSet::report);
     serviceSet.limitSizes(services);
     if (connectors.isEmpty() || objects.get(EffectiveManifestObjects.FABRIC) == null) {
-      return new IntentResult.Rejected(objects.errors());
+      return new IntentLoadResult.Rejected(objects.errors());
     }
-    return new IntentResult.Loaded(
+    return new IntentLoadResult.Loaded(
         new Intent(
             new FabricIntent(
                 fabric.cluster(),
@@ -400,7 +412,7 @@ public final class IntentAssembler {
             .findFirst();
     var roles = new TreeSet<>(cloud.roles(declared));
     if (connector.filter(Connector::drain).isPresent()) {
-      roles.add(Role.DRAINING);
+      roles.add(NodeRole.DRAINING);
     }
     return new NodeIntent(
         node.name(),
@@ -433,7 +445,7 @@ public final class IntentAssembler {
         shared.put(community.name(), members);
       }
     }
-    var nodeCidrs = Immutable.union(fabric.nodeCidrs().cloud(), fabric.nodeCidrs().edges());
+    var nodeCidrs = ImmutableCopies.union(fabric.nodeCidrs().cloud(), fabric.nodeCidrs().edges());
     return new ClusterSetIntent(
         fabric.zone(),
         fabric.region(),
@@ -456,9 +468,9 @@ public final class IntentAssembler {
         local.add(member);
       } else if (clusters.contains(cluster)) {
         if (community.name().length() > ClusterSetIntent.MAX_COMMUNITY_NAME) {
-          objects.report(ConflictErrors.sharedCommunityNameTooLong(member));
+          objects.report(ManifestConflictErrors.sharedCommunityNameTooLong(member));
         } else if (!NODE_NAME.matcher(member.value().substring(cluster.length() + 1)).matches()) {
-          objects.report(ConflictErrors.invalidRemoteMember(member));
+          objects.report(ManifestConflictErrors.invalidRemoteMember(member));
         } else {
           members.add(member.value());
         }
@@ -475,8 +487,8 @@ public final class IntentAssembler {
       } else if (node != null) {
         objects.report(
             node.isEdge()
-                ? ConflictErrors.edgeNamedConnector(member)
-                : ConflictErrors.cloudNodeInSharedCommunity(member, own));
+                ? ManifestConflictErrors.edgeNamedConnector(member)
+                : ManifestConflictErrors.cloudNodeInSharedCommunity(member, own));
       }
     }
     return members;
@@ -490,12 +502,12 @@ public final class IntentAssembler {
       String of = member.value().substring(0, dot);
       String node = member.value().substring(dot + 1);
       if (!of.equals(cluster)) {
-        var key = DeclaredObject.key("Cluster", of);
+        var key = DeclaredManifestObject.key("Cluster", of);
         if (objects.get(key) == null) {
           objects.report(
               node(member.value()) == null
-                  ? ConflictErrors.memberOfUnknownCluster(member, of)
-                  : ConflictErrors.memberWithoutCluster(member, cluster));
+                  ? ManifestConflictErrors.memberOfUnknownCluster(member, of)
+                  : ManifestConflictErrors.memberWithoutCluster(member, cluster));
         }
       } else if (node(node) != null) {
         known.add(member.value());
@@ -503,7 +515,7 @@ public final class IntentAssembler {
         connectors.forEach(connector -> known.add(cluster + "." + connector));
       } else {
         objects.reportUnresolved(
-            DeclaredObject.key("Node", node),
+            DeclaredManifestObject.key("Node", node),
             member
                 .location()
                 .error(

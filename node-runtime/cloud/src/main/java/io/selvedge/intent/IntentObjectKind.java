@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A kind of Kubernetes object from which the intent is built, or which is read only to report that
  * it is not supported. The Fabric is declared first.
  */
-public enum IntentObjectKind implements ApiKind {
+public enum IntentObjectKind implements WatchedKubernetesKind {
   FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", DeletionRate.LOW),
   NODE("", "v1", "Node", "nodes", DeletionRate.LOW),
   COMMUNITY("fabedge.io", "v1alpha1", "Community", "communities", DeletionRate.LOW),
@@ -98,7 +98,7 @@ public enum IntentObjectKind implements ApiKind {
     this.group = group;
     this.version = version;
     this.kindName = kindName;
-    this.keyPrefix = DeclaredObject.key(kindName, "");
+    this.keyPrefix = DeclaredManifestObject.key(kindName, "");
     this.plural = plural;
     this.churn = churn;
   }
@@ -133,7 +133,9 @@ public enum IntentObjectKind implements ApiKind {
     return isPolicy() || this == NAMESPACE || this == POD;
   }
 
-  /** Returns whether a {@link DeclaredObject#key} is of a kind that {@link #isForPolicies}. */
+  /**
+   * Returns whether a {@link DeclaredManifestObject#key} is of a kind that {@link #isForPolicies}.
+   */
   public static boolean isPolicyKey(String key) {
     for (var prefix : POLICY_KEY_PREFIXES) {
       if (key.startsWith(prefix)) {
@@ -144,7 +146,8 @@ public enum IntentObjectKind implements ApiKind {
   }
 
   /**
-   * Returns whether a {@link DeclaredObject#key} is of a Service, EndpointSlice or ServiceExport.
+   * Returns whether a {@link DeclaredManifestObject#key} is of a Service, EndpointSlice or
+   * ServiceExport.
    */
   public static boolean isServiceKey(String key) {
     return key.startsWith(SERVICE.keyPrefix)
@@ -152,7 +155,7 @@ public enum IntentObjectKind implements ApiKind {
         || key.startsWith(SERVICE_EXPORT.keyPrefix);
   }
 
-  /** Returns whether a {@link DeclaredObject#key} is of a Node or a Community. */
+  /** Returns whether a {@link DeclaredManifestObject#key} is of a Node or a Community. */
   public static boolean isNodeOrCommunityKey(String key) {
     return key.startsWith(NODE.keyPrefix) || key.startsWith(COMMUNITY.keyPrefix);
   }

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface IntentSourceReadResult {
   /** The complete content of an intent source: its valid declarations and its rejected objects. */
-  record Snapshot(List<DeclaredObject> declarations, List<Rejection> rejections)
+  record Snapshot(List<DeclaredManifestObject> declarations, List<Rejection> rejections)
       implements IntentSourceReadResult {
     public Snapshot {
-      if (!(declarations instanceof SortedDeclarationList)) {
+      if (!(declarations instanceof SortedManifestObjectList)) {
         declarations = List.copyOf(declarations);
       }
       rejections = List.copyOf(rejections);
     }
 
     /** Returns the declarations of some kinds. Visits no others if they are indexed. */
-    public List<DeclaredObject> ofKinds(List<IntentObjectKind> kinds) {
+    public List<DeclaredManifestObject> ofKinds(List<IntentObjectKind> kinds) {
       return kinds.stream().map(IntentObjectKind::keyPrefix).flatMap(this::withPrefix).toList();
     }
 
@@ -34,17 +34,17 @@ public sealed interface IntentSourceReadResult {
      * Returns the declarations of one kind by their titles, in logarithmic time if they are
      * indexed. Of two declarations with the same title, only the first is included.
      */
-    public PersistentSortedMap<String, DeclaredObject> byTitle(IntentObjectKind kind) {
-      if (declarations instanceof SortedDeclarationList indexed) {
+    public PersistentSortedMap<String, DeclaredManifestObject> byTitle(IntentObjectKind kind) {
+      if (declarations instanceof SortedManifestObjectList indexed) {
         return PersistentSortedMap.withPrefix(indexed.byTitle(), kind.keyPrefix());
       }
-      var own = new TreeMap<String, DeclaredObject>();
+      var own = new TreeMap<String, DeclaredManifestObject>();
       withPrefix(kind.keyPrefix()).forEach(each -> own.putIfAbsent(each.title(), each));
       return PersistentSortedMap.copyOf(own);
     }
 
-    private Stream<DeclaredObject> withPrefix(String prefix) {
-      return declarations instanceof SortedDeclarationList indexed
+    private Stream<DeclaredManifestObject> withPrefix(String prefix) {
+      return declarations instanceof SortedManifestObjectList indexed
           ? PersistentSortedMap.withPrefix(indexed.byTitle(), prefix).values().stream()
           : declarations.stream()
               .filter(each -> !each.isForPolicies() || IntentObjectKind.isPolicyKey(prefix))
@@ -52,11 +52,12 @@ public sealed interface IntentSourceReadResult {
     }
 
     /** Returns the snapshot with each Fabric rejected for which the check returns errors. */
-    public Snapshot checkFabrics(Function<DeclaredObject.OfFabric, List<ManifestError>> check) {
-      var invalid = new ArrayList<DeclaredObject>();
+    public Snapshot checkFabrics(
+        Function<DeclaredManifestObject.OfFabric, List<ManifestError>> check) {
+      var invalid = new ArrayList<DeclaredManifestObject>();
       var all = new ArrayList<>(rejections);
       for (var fabric : ofKinds(List.of(IntentObjectKind.FABRIC))) {
-        for (var error : check.apply((DeclaredObject.OfFabric) fabric)) {
+        for (var error : check.apply((DeclaredManifestObject.OfFabric) fabric)) {
           invalid.add(fabric);
           all.add(new Rejection(fabric.key(), error));
         }
@@ -79,15 +80,15 @@ public sealed interface IntentSourceReadResult {
      * object exists, and an unparsed file or a kind that cannot be listed may contain it.
      */
     public boolean lacks(String kind, String name) {
-      var key = DeclaredObject.key(kind, name);
-      var hiding = List.of(key, DeclaredObject.key(kind, ""), "");
+      var key = DeclaredManifestObject.key(kind, name);
+      var hiding = List.of(key, DeclaredManifestObject.key(kind, ""), "");
       return declarations.stream().noneMatch(each -> each.key().equals(key))
           && rejections.stream().noneMatch(each -> hiding.contains(each.key()));
     }
 
     /** Returns whether the source has no permission to list a kind. */
     boolean isDenied(IntentObjectKind kind) {
-      var key = DeclaredObject.key(kind.kindName(), "");
+      var key = DeclaredManifestObject.key(kind.kindName(), "");
       return rejections.stream().anyMatch(each -> each.key().equals(key));
     }
 
@@ -97,7 +98,7 @@ public sealed interface IntentSourceReadResult {
      */
     Snapshot part(boolean forPolicies) {
       return new Snapshot(
-          forPolicies && declarations instanceof SortedDeclarationList
+          forPolicies && declarations instanceof SortedManifestObjectList
               ? ofKinds(
                   Stream.of(IntentObjectKind.values())
                       .filter(IntentObjectKind::isForPolicies)
@@ -132,10 +133,11 @@ public sealed interface IntentSourceReadResult {
      * kinds. As an exception, a Calico IPPool is returned without its CIDR, because validating
      * Nodes depends on whether Calico is installed.
      */
-    private static Stream<DeclaredObject> essential(DeclaredObject declaration) {
+    private static Stream<DeclaredManifestObject> essential(DeclaredManifestObject declaration) {
       return declaration
-              instanceof DeclaredObject.OfCalicoPool(var name, var location, _, var manifest)
-          ? Stream.of(new DeclaredObject.OfCalicoPool(name, location, null, manifest))
+              instanceof
+              DeclaredManifestObject.OfCalicoPool(var name, var location, _, var manifest)
+          ? Stream.of(new DeclaredManifestObject.OfCalicoPool(name, location, null, manifest))
           : Stream.of(declaration).filter(each -> isEssential(each.key()));
     }
 
@@ -155,12 +157,12 @@ public sealed interface IntentSourceReadResult {
    * An object that is invalid on its own, or an invalid part of an object that is otherwise
    * accepted.
    *
-   * @param key the object's {@link DeclaredObject#key}; empty if the object cannot be identified,
-   *     in which case it may be any object that the file previously declared
+   * @param key the object's {@link DeclaredManifestObject#key}; empty if the object cannot be
+   *     identified, in which case it may be any object that the file previously declared
    * @param restriction the part of the rejected change that applies nevertheless, if any
    */
   record Rejection(
-      String key, ManifestError error, @Nullable RejectedChangeAccessRemoval restriction) {
+      String key, ManifestError error, @Nullable RestrictionsFromInvalidManifest restriction) {
     public Rejection(String key, ManifestError error) {
       this(key, error, null);
     }

@@ -24,7 +24,7 @@ public final class KubeObjects {
     return object;
   }
 
-  public static ObjectNode create(ApiKind kind, String name) {
+  public static ObjectNode create(WatchedKubernetesKind kind, String name) {
     return create(kind.apiVersion(), kind.kindName(), name);
   }
 

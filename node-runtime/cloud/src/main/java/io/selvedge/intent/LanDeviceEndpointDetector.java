@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.ServiceSpec.EndpointFlag;

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfNamespace;
-import io.selvedge.intent.DeclaredObject.OfPod;
-import io.selvedge.intent.DeclaredObject.OfPolicy;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfNamespace;
+import io.selvedge.intent.DeclaredManifestObject.OfPod;
+import io.selvedge.intent.DeclaredManifestObject.OfPolicy;
 import io.selvedge.model.Intent;
 import io.selvedge.model.MemoizingCache;
 import io.selvedge.model.PodIdentity;
@@ -61,16 +61,16 @@ final class PolicyAssembler {
    * @param read all declared objects
    * @param last all last valid objects
    */
-  static IntentResult addTo(
-      IntentResult others,
+  static IntentLoadResult addTo(
+      IntentLoadResult others,
       IntentSourceReadResult.Snapshot read,
-      LastGoodObjects last,
+      LastGoodManifestObjects last,
       Cache cache) {
     var objects = new EffectiveManifestObjects(read.part(true), last.part(true));
     var errors = new TreeSet<>(others.errors());
-    if (!(others instanceof IntentResult.Loaded(var intent, _, var good))) {
+    if (!(others instanceof IntentLoadResult.Loaded(var intent, _, var good))) {
       errors.addAll(objects.errors());
-      return new IntentResult.Rejected(List.copyOf(errors));
+      return new IntentLoadResult.Rejected(List.copyOf(errors));
     }
     var fabric = Objects.requireNonNull(good.objects().get(EffectiveManifestObjects.FABRIC));
     boolean isKubernetes = fabric instanceof OfFabric declared && declared.fromKubernetes();
@@ -84,7 +84,7 @@ final class PolicyAssembler {
             ? assembler.enabled(read, intent, isKubernetes)
             : assembler.disabled();
     errors.addAll(objects.errors());
-    return new IntentResult.Loaded(
+    return new IntentLoadResult.Loaded(
         intent.withPolicies(policies), List.copyOf(errors), objects.toLastGood(good));
   }
 
@@ -98,7 +98,7 @@ final class PolicyAssembler {
 
   /** Undoes all deletions, because a directory without a Fabric may have been emptied. */
   private static void retainDeleted(
-      EffectiveManifestObjects objects, LastGoodObjects last, String file) {
+      EffectiveManifestObjects objects, LastGoodManifestObjects last, String file) {
     var error =
         new SourceLocation(file, 0, 0, "")
             .error(
@@ -177,7 +177,7 @@ final class PolicyAssembler {
         : new PolicyIntent(true, isKubernetes, policies, namespaces, podsByNode, false);
   }
 
-  private void reportTooLarge(DeclaredObject declared) {
+  private void reportTooLarge(DeclaredManifestObject declared) {
     objects.report(
         declared
             .location()

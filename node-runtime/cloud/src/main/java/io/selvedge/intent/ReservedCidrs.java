@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfCalicoPool;
-import io.selvedge.intent.DeclaredObject.OfMemberCluster;
-import io.selvedge.intent.DeclaredObject.OfServiceCidr;
+import io.selvedge.intent.DeclaredManifestObject.OfCalicoPool;
+import io.selvedge.intent.DeclaredManifestObject.OfMemberCluster;
+import io.selvedge.intent.DeclaredManifestObject.OfServiceCidr;
 import io.selvedge.model.Cidr;
 import java.util.List;
 import java.util.SortedSet;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * The CIDRs that other clusters, Kubernetes and Calico allocate addresses from. The authority
  * avoids them when it chooses a fabric CIDR automatically.
  */
-public record ReservedCidrs(LastGoodObjects accepted) {
+public record ReservedCidrs(LastGoodManifestObjects accepted) {
   /**
    * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must
    * avoid.
@@ -33,7 +33,7 @@ public record ReservedCidrs(LastGoodObjects accepted) {
   public List<ManifestError> overlapping(Cidr chosen) {
     return ranges()
         .filter(range -> range.value().overlaps(chosen))
-        .map(range -> ConflictErrors.overlapsFabricCidr(range, chosen))
+        .map(range -> ManifestConflictErrors.overlapsFabricCidr(range, chosen))
         .toList();
   }
 

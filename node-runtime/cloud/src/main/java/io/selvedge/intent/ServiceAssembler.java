@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfEndpointSlice;
-import io.selvedge.intent.DeclaredObject.OfService;
+import io.selvedge.intent.DeclaredManifestObject.OfEndpointSlice;
+import io.selvedge.intent.DeclaredManifestObject.OfService;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemoizingCache;

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfFabric;
-import io.selvedge.intent.DeclaredObject.OfService;
-import io.selvedge.intent.DeclaredObject.OfServiceExport;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfService;
+import io.selvedge.intent.DeclaredManifestObject.OfServiceExport;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
@@ -25,7 +25,7 @@ record ServiceExportAssembler(EffectiveManifestObjects objects, OfFabric fabric)
    * @param addresses the Service's cluster IPs that are within the Fabric's service CIDRs
    */
   @Nullable ServiceExportSettings exportOf(OfService service, List<IpAddress> addresses) {
-    var key = DeclaredObject.key("ServiceExport", service.spec().id());
+    var key = DeclaredManifestObject.key("ServiceExport", service.spec().id());
     if (!(objects.get(key) instanceof OfServiceExport export)) {
       return null;
     }
@@ -65,7 +65,8 @@ record ServiceExportAssembler(EffectiveManifestObjects objects, OfFabric fabric)
 
   void reportIneffective() {
     for (var export : objects.inKeyOrder(OfServiceExport.class)) {
-      if (!(objects.get(DeclaredObject.key("Service", export.id())) instanceof OfService service)) {
+      if (!(objects.get(DeclaredManifestObject.key("Service", export.id()))
+          instanceof OfService service)) {
         warn(
             export,
             "has no effect, because there is no valid Service of that name",

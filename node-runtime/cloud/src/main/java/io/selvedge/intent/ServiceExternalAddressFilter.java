@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent;
 
-import io.selvedge.intent.DeclaredObject.OfFabric;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -77,7 +77,7 @@ final class ServiceExternalAddressFilter {
       nodeAddresses.addAll(node.cloudAccess().addresses());
       nodeAddresses.addAll(node.publicAddresses());
       // An edge's kubelet could name any address and port, and so disable that Service port.
-      if (!node.roles().contains(Role.EDGE)) {
+      if (!node.roles().contains(NodeRole.EDGE)) {
         reserve(node.publicAddresses(), "UDP", node.publicPort());
       }
     }
@@ -238,7 +238,7 @@ final class ServiceExternalAddressFilter {
               findings.stream()
                   .limit(MAX_NOTES)
                   .map(each -> each.problem() + ": " + each.fix())
-                  .map(note -> Texts.truncate(note, MAX_NOTE_LENGTH))
+                  .map(note -> TextFormatting.truncate(note, MAX_NOTE_LENGTH))
                   .toList());
       return new ServiceIntent(spec.withExposure(checked), intent.podsByNode());
     }

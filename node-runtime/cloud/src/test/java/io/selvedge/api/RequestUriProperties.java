@@ -19,8 +19,8 @@ import net.jqwik.api.Tuple;
 
 /** Checks that every request URI produces either a result or a one-line error. */
 class RequestUriProperties {
-  private final AuditApi api =
-      new AuditApi(
+  private final AuthorityApiHandler api =
+      new AuthorityApiHandler(
           new SampleAuditHistory().trail(),
           InstantSource.fixed(SampleAuditHistory.END),
           SampleAuditHistory::liveStatus,

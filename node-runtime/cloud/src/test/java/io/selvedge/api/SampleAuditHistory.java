@@ -5,25 +5,25 @@ package io.selvedge.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.selvedge.actors.audit.AuditEvent;
-import io.selvedge.actors.audit.AuditFact;
 import io.selvedge.actors.audit.AuditFactChange;
+import io.selvedge.actors.audit.AuditHistoryEntry;
 import io.selvedge.actors.audit.AuditTrail;
-import io.selvedge.actors.audit.HistoryEntry;
+import io.selvedge.actors.audit.AuditedStateFact;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.actors.audit.TunnelHealth;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.json.Json;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.Problem;
-import io.selvedge.model.ReportCause;
 import io.selvedge.node.diagnostics.ApiResponse;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DnsResolveReply;
-import io.selvedge.node.diagnostics.ExplainReply;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.PingReply;
 import io.selvedge.node.diagnostics.ServiceEndpointsReply;
@@ -41,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 public final class SampleAuditHistory {
   public static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
   public static final Instant END = START.plusSeconds(600);
-  private static final ReportCause CAUSE =
-      ReportCause.of("planned", List.of("Community beijing/community:line@1.3"));
+  private static final AuditEventCause CAUSE =
+      AuditEventCause.of("planned", List.of("Community beijing/community:line@1.3"));
 
   private final MemoryAuditTrail trail = new MemoryAuditTrail();
 
@@ -52,11 +52,12 @@ public final class SampleAuditHistory {
             fabric(),
             node(1, "plant-a"),
             node(2, "plant-b"),
-            named(EntityKind.COMMUNITY, "line", new AuditFact.CommunityDeclaration(members())),
+            named(
+                EntityKind.COMMUNITY, "line", new AuditedStateFact.CommunityDeclaration(members())),
             named(
                 EntityKind.SERVICE,
                 "shop/till",
-                new AuditFact.DeclaredService(List.of("10.96.7.7"), List.of("TCP 80"), 2)),
+                new AuditedStateFact.DeclaredService(List.of("10.96.7.7"), List.of("TCP 80"), 2)),
             tunnel(1, 60, TunnelHealth.PLANNED, "planned", "tunnel planned"),
             tunnel(2, 120, TunnelHealth.ESTABLISHED, "established", "the tunnel is up: direct")));
   }
@@ -96,7 +97,7 @@ public final class SampleAuditHistory {
     }
     Class<?> type =
         switch (request) {
-          case DiagnosticsRequest.Explain _ -> ExplainReply.class;
+          case DiagnosticsRequest.Explain _ -> ConnectivityExplanationReply.class;
 
           case DiagnosticsRequest.Service _ -> ServiceEndpointsReply.class;
           case DiagnosticsRequest.Resolve _ -> DnsResolveReply.class;
@@ -161,9 +162,10 @@ public final class SampleAuditHistory {
     var levels = List.of(HealthChange.Level.DOWN, HealthChange.Level.HEALTHY);
     for (int i = 0; i < levels.size(); i++) {
       var level = levels.get(i);
-      var own = new AuditFactChange("health", new AuditFact.Health(cause, level, null));
+      var own = new AuditFactChange("health", new AuditedStateFact.Health(cause, level, null));
       var end =
-          new AuditFactChange("health " + node.id(), new AuditFact.Health(cause, level, node.id()));
+          new AuditFactChange(
+              "health " + node.id(), new AuditedStateFact.Health(cause, level, node.id()));
       long second = 240 + 60L * i;
       trail.record(
           List.of(
@@ -183,7 +185,7 @@ public final class SampleAuditHistory {
 
   private static AuditEvent fabric() {
     var fact =
-        new AuditFact.DeclaredFabricSettings(
+        new AuditedStateFact.DeclaredFabricSettings(
             "beijing", List.of("10.244.0.0/16"), List.of("10.96.0.0/16"), List.of("cloud1"));
     return named(EntityKind.FABRIC, "beijing", fact);
   }
@@ -191,7 +193,7 @@ public final class SampleAuditHistory {
   private static AuditEvent node(int number, String site) {
     var name = "edge" + number;
     var fact =
-        new AuditFact.DeclaredNodeAttributes(
+        new AuditedStateFact.DeclaredNodeAttributes(
             name, List.of("edge"), site, "", "", List.of("line"), List.of());
     return auditEvent(
         new EntityId(EntityKind.NODE, "beijing/uid-" + number),
@@ -204,7 +206,7 @@ public final class SampleAuditHistory {
         name);
   }
 
-  private static AuditEvent named(EntityKind kind, String id, AuditFact fact) {
+  private static AuditEvent named(EntityKind kind, String id, AuditedStateFact fact) {
     return auditEvent(
         new EntityId(kind, id),
         1,
@@ -227,7 +229,8 @@ public final class SampleAuditHistory {
         event,
         description,
         new AuditFactChange(
-            reporter, new AuditFact.ReportedTunnelState(reporter, health, description, false)),
+            reporter,
+            new AuditedStateFact.ReportedTunnelState(reporter, health, description, false)),
         null);
   }
 
@@ -242,7 +245,7 @@ public final class SampleAuditHistory {
       @Nullable String name) {
     var at = START.plusSeconds(second);
     var entry =
-        new HistoryEntry(
+        new AuditHistoryEntry(
             entity,
             sequence,
             event,

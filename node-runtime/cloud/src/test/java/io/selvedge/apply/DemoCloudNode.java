@@ -5,7 +5,7 @@ package io.selvedge.apply;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -39,7 +39,7 @@ public record DemoCloudNode(Path directory) {
       nodes.put(node, directory.resolve("enrolled").resolve(node));
     }
     new NodeEnrollment(
-            authority, demo.manifests(), new OfflineGrantAwaiter(journal, new TreeSet<>()))
+            authority, demo.manifests(), new OfflineNodeGrantIssuer(journal, new TreeSet<>()))
         .enroll(nodes);
     Files.writeString(
         demo.config(),

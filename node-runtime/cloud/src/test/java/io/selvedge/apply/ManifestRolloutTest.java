@@ -131,8 +131,8 @@ class ManifestRolloutTest {
             + " edge8";
     assertThat(ProposedManifestChange.of(location, nodes, null).notes())
         .containsExactly(expectedNote);
-    assertThat(ValidationResult.standalone(nodes).notes()).containsExactly(expectedNote);
-    assertThat(ValidationResult.standalone(demo.manifests()).notes()).isEmpty();
+    assertThat(ManifestValidationResult.standalone(nodes).notes()).containsExactly(expectedNote);
+    assertThat(ManifestValidationResult.standalone(demo.manifests()).notes()).isEmpty();
   }
 
   @Test
@@ -208,7 +208,7 @@ class ManifestRolloutTest {
 
     assertThat(outcome.message()).contains("did not wait for nodes");
     assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
-    assertThat(new PendingRolloutNodes(location.directories().pendingNodes()).nodes())
+    assertThat(new PendingManifestRolloutNodes(location.directories().pendingNodes()).nodes())
         .as("nodes that the next rollout must wait for")
         .contains("edge1");
   }
@@ -260,7 +260,7 @@ class ManifestRolloutTest {
    */
   private ManifestRollout rollout(int seconds) {
     var observer =
-        new RolloutObserver() {
+        new ManifestRolloutObserver() {
           @Override
           public DesiredStateStatus status() {
             return Json.fromTree(next(statuses), DesiredStateStatus.class);

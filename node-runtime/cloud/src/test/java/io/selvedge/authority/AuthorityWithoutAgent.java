@@ -6,12 +6,12 @@ import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,11 +50,11 @@ public final class AuthorityWithoutAgent {
       RecordLookup lookup,
       Consumer<List<SignedRecord>> publish)
       throws IOException {
-    var noRecords = View.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
+    var noRecords = TrustedFabricView.of(List.of(), new RecordPublicKey(Bytes.of(new byte[32])));
     return CloudAuthority.open(
         parameters,
         new ClusterSetRecordLookup(() -> noRecords, lookup),
         publish,
-        ObjectListener.NONE);
+        KubernetesObjectListener.NONE);
   }
 }

@@ -13,7 +13,7 @@ import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterMember;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.pki.CertificateAuthority;
@@ -152,7 +152,7 @@ class BootstrapIT {
               parts, _ -> CompletableFuture.completedFuture(List.of()), _ -> {});
       authorities.add(authority);
       var settings =
-          new AkkaClusterSettings(node, PORT, true, stores, new TlsPeerCheck((_, _) -> true));
+          new AkkaClusterSettings(node, PORT, true, stores, new TlsPeerAuthorizer((_, _) -> true));
       ready.add(() ->
           AkkaClusterManager.start(settings, AkkaClusterTimings.defaults(), authority.component()));
     }

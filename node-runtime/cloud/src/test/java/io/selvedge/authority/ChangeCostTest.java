@@ -11,7 +11,7 @@ import io.selvedge.actors.authority.FabricFixture;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.directory.IncrementalManifestReader;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
@@ -125,7 +125,7 @@ class ChangeCostTest {
       mark = threads.getCurrentThreadAllocatedBytes();
       var declared = (IntentSourceReadResult.Snapshot) reader.declared();
       count(change + ": read");
-      var result = (IntentResult.Loaded) builder.update("intent", declared);
+      var result = (IntentLoadResult.Loaded) builder.update("intent", declared);
       builder.id(result.good());
       count(change + ": assemble");
       var desired = new IntentReconciler.DesiredState(result.intent(), keys, new TreeSet<>());

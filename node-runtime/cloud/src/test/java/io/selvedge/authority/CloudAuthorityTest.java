@@ -10,20 +10,20 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.api.SampleAuditHistory;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.RemoteQueryService;
+import io.selvedge.membership.NodeQueryResponder;
 import io.selvedge.membership.TlsContexts;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Subject;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.replication.record.SignedRecord;
@@ -131,12 +131,12 @@ class CloudAuthorityTest {
             assertThat(known).as("the record is unchanged since it was signed").contains(record));
   }
 
-  private static RecordVersion version(Map<RecordSlot, SignedRecord> of, SignedRecord record) {
+  private static RecordVersion version(Map<RecordSlotKey, SignedRecord> of, SignedRecord record) {
     return Objects.requireNonNull(of.get(record.slot())).version();
   }
 
-  private static Map<RecordSlot, SignedRecord> newest(Set<SignedRecord> records) {
-    var newest = new HashMap<RecordSlot, SignedRecord>();
+  private static Map<RecordSlotKey, SignedRecord> newest(Set<SignedRecord> records) {
+    var newest = new HashMap<RecordSlotKey, SignedRecord>();
     records.forEach(record ->
         newest.merge(
             record.slot(), record, (a, b) -> a.version().compareTo(b.version()) > 0 ? a : b));
@@ -150,7 +150,7 @@ class CloudAuthorityTest {
   @Test
   void statusReportsRegistrationRejectedByEntity() throws Exception {
     OfflineAuthorityRunner.run(directories, journal(), new TreeSet<>(), true);
-    var registrations = new RegistrationStore(directories.registrations());
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
     registrations.put("edge2", registrations.of("edge1"));
 
     run(
@@ -168,7 +168,7 @@ class CloudAuthorityTest {
   @Test
   void acceptsNodeReportsOnceAkkaClusterIsUp() throws Exception {
     var hello = new ReportMessage.OpenEpoch(7, 0);
-    var edge = new Subject("beijing", "edge1");
+    var edge = new RecordSubjectId("beijing", "edge1");
     run(
         Set.of(),
         authority -> {
@@ -238,7 +238,7 @@ class CloudAuthorityTest {
             startManager(
                 address,
                 stores(address),
-                number == 0 ? new RemoteQueryService((_, _) -> "") : singleton);
+                number == 0 ? new NodeQueryResponder((_, _) -> "") : singleton);
         managers.add(manager);
         manager.update(List.of(ADDRESS));
         await().atMost(TIMEOUT).until(() -> isUpWith(manager, managers.size()));
@@ -304,7 +304,8 @@ class CloudAuthorityTest {
       IpAddress address, TlsStores own, AkkaClusterComponent component) {
 
     return AkkaClusterManager.start(
-        new AkkaClusterSettings(address, clusterPort, true, own, new TlsPeerCheck((_, _) -> true)),
+        new AkkaClusterSettings(
+            address, clusterPort, true, own, new TlsPeerAuthorizer((_, _) -> true)),
         TIMINGS,
         component);
   }

@@ -16,7 +16,7 @@ import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -110,7 +110,7 @@ final class CloudNodeMain {
     var manager =
         AkkaClusterManager.start(
             new AkkaClusterSettings(
-                address, number("port"), true, stores, new TlsPeerCheck((_, _) -> true)),
+                address, number("port"), true, stores, new TlsPeerAuthorizer((_, _) -> true)),
             AkkaClusterTimings.defaults(),
             authority.component().and(new SystemCapture()));
     manager.update(all);

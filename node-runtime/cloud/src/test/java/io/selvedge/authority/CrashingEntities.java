@@ -15,11 +15,11 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.node.NodeState;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
-import io.selvedge.model.Subject;
+import io.selvedge.node.report.AuditReportSink;
 import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.InspectableReportSink;
-import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.report.ReportAck;
@@ -36,7 +36,7 @@ import java.util.concurrent.CompletionStage;
  * A report sink backed by in-memory entities that may crash after any event, and that randomly lose
  * and duplicate their messages to each other.
  */
-final class CrashingEntities implements InspectableReportSink, ReportSink {
+final class CrashingEntities implements InspectableReportSink, AuditReportSink {
   private static final RecordSigner SIGNER = signer(RecordKeyPair.generate(new SecureRandom()));
   private static final Faults FAULTS = new Faults(0.1, 0.1, 0.1);
 
@@ -52,12 +52,12 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
   }
 
   @Override
-  public ReportSink sink() {
+  public AuditReportSink sink() {
     return this;
   }
 
   @Override
-  public CompletionStage<ReportAck> submit(Subject node, ReportMessage.FromNode message) {
+  public CompletionStage<ReportAck> submit(RecordSubjectId node, ReportMessage.FromNode message) {
     var command =
         switch (message) {
           case ReportMessage.OpenEpoch hello ->
@@ -80,7 +80,8 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
     var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
     for (var each : authority.history()) {
       if (each.event() instanceof NodeEvent event) {
-        JournaledReports.of(Subject.parse(each.entity().id()), event).ifPresent(journal::add);
+        JournaledReports.of(RecordSubjectId.parse(each.entity().id()), event)
+            .ifPresent(journal::add);
       }
     }
     return journal;
@@ -90,7 +91,7 @@ final class CrashingEntities implements InspectableReportSink, ReportSink {
    * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in
    * order.
    */
-  void checkTunnel(Subject node, Subject peer) {
+  void checkTunnel(RecordSubjectId node, RecordSubjectId peer) {
     authority.injectFaults(Faults.NONE);
     authority.settle();
     var journals = authority.journals();

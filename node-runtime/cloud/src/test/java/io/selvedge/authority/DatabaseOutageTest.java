@@ -12,19 +12,19 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.node.RecordLookup;
+import io.selvedge.node.report.AuditReportSink;
 import io.selvedge.node.report.InMemoryReportSink;
-import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.TestDatabase;
 import io.selvedge.postgres.TestPostgresServer;
@@ -77,7 +77,7 @@ class DatabaseOutageTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int EDGES = 20;
   private static final int BATCH = 4;
-  private static final Subject PEER = new Subject("beijing", "peer");
+  private static final RecordSubjectId PEER = new RecordSubjectId("beijing", "peer");
 
   private final SecureRandom random = new SecureRandom();
   private final List<Edge> edges = IntStream.range(0, EDGES).mapToObj(Edge::new).toList();
@@ -183,15 +183,15 @@ class DatabaseOutageTest {
 
   /** A fake edge that sends reports continuously and resends unacknowledged reports. */
   private final class Edge {
-    private final Subject node;
+    private final RecordSubjectId node;
     private volatile long journaled;
     private volatile Instant lastAcknowledged = Instant.MIN;
 
     Edge(int number) {
-      node = new Subject("beijing", "uid-" + number);
+      node = new RecordSubjectId("beijing", "uid-" + number);
     }
 
-    void run(ReportSink sink) {
+    void run(AuditReportSink sink) {
       while (!stopped && !(send(sink, new OpenEpoch(7, 0)) instanceof ReportAck.EpochOpened)) {
         pause();
       }
@@ -209,7 +209,7 @@ class DatabaseOutageTest {
       }
     }
 
-    private @Nullable ReportAck send(ReportSink sink, FromNode message) {
+    private @Nullable ReportAck send(AuditReportSink sink, FromNode message) {
       try {
         return sink.submit(node, message).toCompletableFuture().join();
       } catch (CompletionException | IllegalStateException notNow) {
@@ -217,13 +217,13 @@ class DatabaseOutageTest {
       }
     }
 
-    private static TimestampedReport report(long number) {
-      var cause = ReportCause.of("no " + number);
+    private static TimestampedAuditReport report(long number) {
+      var cause = AuditEventCause.of("no " + number);
       var report =
           number % BATCH == 0
               ? new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause)
               : new Report.Started(cause);
-      return new TimestampedReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
+      return new TimestampedAuditReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
     }
 
     private static void pause() {
@@ -262,7 +262,7 @@ class DatabaseOutageTest {
   private AkkaClusterManager startManager(CloudAuthority authority) throws IOException {
     var settings =
         new AkkaClusterSettings(
-            ADDRESS, freePort(), true, stores(), new TlsPeerCheck((_, _) -> true));
+            ADDRESS, freePort(), true, stores(), new TlsPeerAuthorizer((_, _) -> true));
     var manager =
         AkkaClusterManager.start(settings, AkkaClusterTimings.defaults(), authority.component());
     manager.update(List.of(ADDRESS));

@@ -10,23 +10,23 @@ import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.ClusterSetStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.OfflineRootKey;
-import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.ManifestReader;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
+import io.selvedge.model.RecordSlotKey;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedMemberCluster;
-import io.selvedge.replication.trust.View;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,8 +50,8 @@ final class FakeClusterAuthority {
   final RecordSigner root = KeyFixtures.signer();
   final RecordSigner authority = KeyFixtures.signer();
   final ClusterSetStore store;
-  final RegistrationStore registrations;
-  final Map<RecordSlot, SignedRecord> node = new TreeMap<>();
+  final NodeKeyRegistrationStore registrations;
+  final Map<RecordSlotKey, SignedRecord> node = new TreeMap<>();
   final List<String> problems = new ArrayList<>();
   InMemoryAuthority entities;
   String fabricYaml;
@@ -62,14 +62,14 @@ final class FakeClusterAuthority {
           this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
   private final EffectiveIntentBuilder manifests;
   private IntentReconciler reconciler;
-  private ClusterSetStoreSync controller;
+  private ClusterSetStatePersister controller;
   private ClusterSetIntent declared = ClusterSetIntent.NONE;
 
   FakeClusterAuthority(Path directory, String name, int number) throws Exception {
     this.name = name;
     store = ClusterSetStore.in(directory);
     registrations =
-        new RegistrationStore(Files.createDirectories(directory.resolve("registrations")));
+        new NodeKeyRegistrationStore(Files.createDirectories(directory.resolve("registrations")));
     manifests = new EffectiveIntentBuilder(directory.resolve("last-good"), _ -> List.of());
     for (var each : List.of("cloud1", "edge1", "edge2")) {
       KeyFixtures.register(registrations.directory(), each);
@@ -96,7 +96,7 @@ final class FakeClusterAuthority {
     entities = new InMemoryAuthority(name, authority, new SplittableRandom(1));
     reconciler =
         new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-    controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
+    controller = new ClusterSetStatePersister(store, reconciler, records, this::receive);
     trust(1, authority);
     settle();
   }
@@ -107,7 +107,7 @@ final class FakeClusterAuthority {
     entities.restore(journal);
     reconciler =
         new IntentReconciler(new InMemoryEntityClient(entities), name, new SplittableRandom(1));
-    controller = new ClusterSetStoreSync(store, reconciler, records, this::receive);
+    controller = new ClusterSetStatePersister(store, reconciler, records, this::receive);
     settle();
   }
 
@@ -116,8 +116,8 @@ final class FakeClusterAuthority {
     receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
   }
 
-  View view() {
-    return View.of(SignedRecordFilters.decoded(node.values()), root.key());
+  TrustedFabricView view() {
+    return TrustedFabricView.of(SignedRecordFilters.decoded(node.values()), root.key());
   }
 
   void receive(Collection<SignedRecord> received) {
@@ -148,7 +148,7 @@ final class FakeClusterAuthority {
                       ? new IntentSourceReadResult.Snapshot(List.of(), List.of())
                       : ManifestReader.read("more.yaml", moreYaml)));
       var loaded =
-          (IntentResult.Loaded)
+          (IntentLoadResult.Loaded)
               manifests.update("test", RemoteClusterOverlapCheck.check(snapshot, view(), declared));
       declared = loaded.intent().clusterSet();
       var keys = registrations.read();
@@ -183,7 +183,7 @@ final class FakeClusterAuthority {
   private ClusterSetRangeAssigner.ClusterAddresses side() {
     var settings = Objects.requireNonNull(view().settings()).payload();
     return new ClusterSetRangeAssigner.ClusterAddresses(
-        ranges(), RemoteCidrLimits.of(settings, declared));
+        ranges(), AllowedRemoteClusterCidrs.of(settings, declared));
   }
 
   /** Performs the steps of the join protocol, without its network part. */
@@ -215,8 +215,8 @@ final class FakeClusterAuthority {
   private List<SignedRecord> shared() {
     return node.values().stream()
         .filter(record ->
-            record.scope() instanceof Scope.ClusterSet
-                || record.scope() instanceof Scope.OfMemberCluster)
+            record.scope() instanceof ReplicationScope.ClusterSet
+                || record.scope() instanceof ReplicationScope.OfMemberCluster)
         .toList();
   }
 
@@ -228,7 +228,7 @@ final class FakeClusterAuthority {
 
   Payload.NodeGrant grant(String nodeName) {
     return view().grants().values().stream()
-        .map(View.TrustedPayload::payload)
+        .map(TrustedFabricView.TrustedPayload::payload)
         .filter(grant -> grant.name().equals(nodeName))
         .findAny()
         .orElseThrow();

@@ -5,7 +5,7 @@ package io.selvedge.authority;
 import io.selvedge.actors.persistence.JournalSettings;
 import java.nio.file.Path;
 
-class H2EntitySinkTest extends EntityReportSinkContract {
+class H2EntitySinkTest extends JournalingReportSinkContract {
   @Override
   JournalSettings settings(Path directory) {
     return JournalSettings.parse("h2", "", directory);

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.testing.SmallFabric;
@@ -89,7 +89,8 @@ class IdentityTest {
             template.backbone(),
             node.recordKey(),
             template.ikeKey());
-    return signer(writer).sign(subject, new Scope.OfNode(subject), new RecordVersion(1, 1), grant);
+    return signer(writer)
+        .sign(subject, new ReplicationScope.OfNode(subject), new RecordVersion(1, 1), grant);
   }
 
   private static RecordSigner signer(RecordKeyPair keys) {

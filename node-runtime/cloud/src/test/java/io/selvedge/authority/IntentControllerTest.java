@@ -12,21 +12,21 @@ import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.actors.publication.ProvisionalRevocation;
+import io.selvedge.actors.publication.OfflineRevocationSigner;
 import io.selvedge.authority.OfflineAuthorityRunner.Result.Enrolled;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
-import io.selvedge.authority.files.RegistrationStore;
-import io.selvedge.imports.DerivedService;
+import io.selvedge.imports.DerivedClusterIpService;
 import io.selvedge.imports.DerivedServiceIpAllocator;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.IntentHash;
 import io.selvedge.kube.operator.OperatorObjectCache;
@@ -42,7 +42,7 @@ import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,7 +138,7 @@ class IntentControllerTest {
               .atMost(Duration.ofSeconds(20))
               .until(() -> newRecords(reconciler, before).size() > 4);
 
-          var registrations = new RegistrationStore(directories.registrations());
+          var registrations = new NodeKeyRegistrationStore(directories.registrations());
           registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
           await()
               .atMost(Duration.ofSeconds(20))
@@ -151,12 +151,13 @@ class IntentControllerTest {
   @Test
   void journalsARevocationThatIsAlreadyInEffect() throws Exception {
     var signer = RecordSigningKeyFile.read(directories.key());
-    var view = View.of(SignedRecordFilters.decoded(enrolled.published()), signer.key());
-    var registrations = new RegistrationStore(directories.registrations());
+    var view =
+        TrustedFabricView.of(SignedRecordFilters.decoded(enrolled.published()), signer.key());
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
     var key = Objects.requireNonNull(registrations.of("edge1").keys()).recordKey();
     var node = Objects.requireNonNull(view.writerOf(key));
     var provisional =
-        ProvisionalRevocation.sign(
+        OfflineRevocationSigner.sign(
             signer, node, Objects.requireNonNull(view.grant(node)).payload());
     assertThat(view.with(provisional).grant(node)).isNull();
     var stored = new ArrayList<>(enrolled.published());
@@ -235,7 +236,7 @@ class IntentControllerTest {
   void publishesDerivedServiceAndRetainsItAfterRestart() throws Exception {
     var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
     var derived =
-        new DerivedService(
+        new DerivedClusterIpService(
             "shop",
             DerivedServiceNames.nearest("till"),
             ports,
@@ -271,8 +272,8 @@ class IntentControllerTest {
         });
   }
 
-  private static List<IpAddress> clusterIps(IntentReconciler reconciler, DerivedService service)
-      throws Exception {
+  private static List<IpAddress> clusterIps(
+      IntentReconciler reconciler, DerivedClusterIpService service) throws Exception {
     return reconciler.published().stream()
         .flatMap(record -> record.decode().stream())
         .flatMap(record ->
@@ -291,7 +292,7 @@ class IntentControllerTest {
   void publishesRevocationWhenFabricChangeIsRejected(String good, String bad) throws Exception {
     var fabric = directories.intent().resolve("fabric.yaml");
     Files.writeString(fabric, Files.readString(fabric).replace(good, bad));
-    var registrations = new RegistrationStore(directories.registrations());
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
     registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
     var problems = new AtomicReference<List<Problem>>(List.of());
 
@@ -344,7 +345,7 @@ class IntentControllerTest {
     var before = Set.copyOf(enrolled.published());
     var hashBeforeRestart = desiredHash(directories);
     Files.move(directories.intent(), temp.resolve("away"));
-    var registrations = new RegistrationStore(directories.registrations());
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
     registrations.put("edge1", registrations.of("edge1").withKeysRevoked());
     var status = new AtomicReference<>(IntentController.Progress.NONE);
     withController(
@@ -475,20 +476,20 @@ class IntentControllerTest {
       Consumer<IntentController> onStart,
       TestBody body)
       throws Exception {
-    withController(directories, stored, ObjectListener.NONE, listener, onStart, body);
+    withController(directories, stored, KubernetesObjectListener.NONE, listener, onStart, body);
   }
 
   private static void withController(
       AuthorityDirectories directories,
       List<SignedRecord> stored,
-      ObjectListener objects,
+      KubernetesObjectListener objects,
       Consumer<IntentController.Progress> listener,
       Consumer<IntentController> onStart,
       TestBody body)
       throws Exception {
     var cores = new EntityFactory("beijing", RecordSigningKeyFile.read(directories.key()));
     var modeCheck = new CloudNodeCountCheck("beijing", "cloud1", new TreeSet<>(List.of("cloud1")));
-    try (var journal = Journal.open(journal(directories), modeCheck);
+    try (var journal = JournalDatabase.open(journal(directories), modeCheck);
         var entities = new LocalEntityClient(journal, cores);
         var controller =
             IntentController.start(
@@ -496,7 +497,9 @@ class IntentControllerTest {
                 cores,
                 entities,
                 new ClusterSetRecordLookup(
-                    () -> View.of(SignedRecordFilters.decoded(stored), cores.signer().key()),
+                    () ->
+                        TrustedFabricView.of(
+                            SignedRecordFilters.decoded(stored), cores.signer().key()),
                     _ -> CompletableFuture.completedFuture(stored)),
                 _ -> {},
                 null,
@@ -513,7 +516,7 @@ class IntentControllerTest {
         (IntentSourceReadResult.Snapshot)
             new ManifestDirectoryReader(directories.intent()).declared();
     var effective = new EffectiveIntentBuilder(directories.lastGood(), _ -> List.of());
-    return IntentHash.of(((IntentResult.Loaded) effective.preview("", declared)).good());
+    return IntentHash.of(((IntentLoadResult.Loaded) effective.preview("", declared)).good());
   }
 
   private static boolean isRevocation(SignedRecord record) {

@@ -10,14 +10,14 @@ import io.selvedge.actors.behavior.LocalEntityClient;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.serialization.JournalJacksonModule;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.report.AuditReportSink;
 import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.InspectableReportSink;
-import io.selvedge.node.report.ReportSink;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import java.io.IOException;
@@ -45,7 +45,8 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
   private final JournalSettings settings;
   private volatile Running running;
 
-  private record Running(Journal journal, LocalEntityClient entities, ReportSink sink) {}
+  private record Running(
+      JournalDatabase journal, LocalEntityClient entities, AuditReportSink sink) {}
 
   JournaledEntities(JournalSettings settings) throws JournalException {
     this.settings = settings;
@@ -54,11 +55,12 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
 
   private Running start() throws JournalException {
     var journal =
-        Journal.open(
+        JournalDatabase.open(
             settings, new CloudNodeCountCheck("beijing", "c1", new TreeSet<>(List.of("c1"))));
     var signer = new RecordSigner(KEYS.privateKey(), KEYS.recordKey());
     var entities = new LocalEntityClient(journal, new EntityFactory("beijing", signer));
-    return new Running(journal, entities, new EntityReportSink(entities, InstantSource.system()));
+    return new Running(
+        journal, entities, new JournalingReportSink(entities, InstantSource.system()));
   }
 
   /** Stops all actors, even in the middle of a command, and restarts them from the journal. */
@@ -68,7 +70,7 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
   }
 
   @Override
-  public ReportSink sink() {
+  public AuditReportSink sink() {
     return (node, message) -> {
       try {
         return running.sink().submit(node, message);
@@ -82,7 +84,7 @@ final class JournaledEntities implements InspectableReportSink, AutoCloseable {
   public List<InMemoryReportSink.JournalEntry> journal() {
     var journal = new ArrayList<InMemoryReportSink.JournalEntry>();
     for (var row : rows("Node|%")) {
-      var node = Subject.parse(row.entity().substring("Node|".length()));
+      var node = RecordSubjectId.parse(row.entity().substring("Node|".length()));
       JournaledReports.of(node, read(row, NodeEvent.class)).ifPresent(journal::add);
     }
     return journal;

@@ -3,7 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.node.NodeEvent;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.report.ReceivedReportTracker;
 import java.util.Optional;
@@ -13,7 +13,7 @@ final class JournaledReports {
   private JournaledReports() {}
 
   /** Returns the journal entry for the event, or empty if the event is not about reports. */
-  static Optional<InMemoryReportSink.JournalEntry> of(Subject node, NodeEvent event) {
+  static Optional<InMemoryReportSink.JournalEntry> of(RecordSubjectId node, NodeEvent event) {
     return switch (event) {
       case NodeEvent.Reported(var id, var what, _) ->
           Optional.of(new InMemoryReportSink.Entry(node, id.epoch(), id.number(), what));

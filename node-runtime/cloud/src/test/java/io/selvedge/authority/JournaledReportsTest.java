@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.actors.command.TunnelEvent;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.AuditEventCause;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
 import io.selvedge.node.report.InMemoryReportSink;
 import io.selvedge.node.report.ReportQueue;
 import io.selvedge.node.report.ReportingNodes;
@@ -33,7 +33,7 @@ class JournaledReportsTest {
   private static final int REPORTS_PER_ROUND = 60;
   private static final int ROUNDS = 6;
   private static final int EDGES = 2;
-  private static final Subject PEER = SmallFabric.subject(9);
+  private static final RecordSubjectId PEER = SmallFabric.subject(9);
 
   private final SmallFabric fabric = new SmallFabric("127.0.88.0/24", EDGES);
   private final ReportingNodes nodes = new ReportingNodes(fabric, new UnreliableNetwork(1));
@@ -73,7 +73,7 @@ class JournaledReportsTest {
     }
   }
 
-  private static void check(JournaledEntities entities, Subject edge) {
+  private static void check(JournaledEntities entities, RecordSubjectId edge) {
     var all = reports(0, ROUNDS * REPORTS_PER_ROUND);
     assertThat(journaled(entities, edge))
         .filteredOn(JournaledReportsTest::isGenerated)
@@ -116,7 +116,7 @@ class JournaledReportsTest {
         .sum();
   }
 
-  private static List<Report> journaled(JournaledEntities entities, Subject edge) {
+  private static List<Report> journaled(JournaledEntities entities, RecordSubjectId edge) {
     return entities.journal().stream()
         .filter(each -> each.node().equals(edge))
         .map(each -> ((InMemoryReportSink.Entry) each).timestamped().report())
@@ -135,7 +135,7 @@ class JournaledReportsTest {
   private static List<Report> reports(int from, int count) {
     return IntStream.range(from, from + count)
         .<Report>mapToObj(number -> {
-          var cause = ReportCause.of("no " + number);
+          var cause = AuditEventCause.of("no " + number);
           return number % 2 == 0
               ? new Report.Started(cause)
               : new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);

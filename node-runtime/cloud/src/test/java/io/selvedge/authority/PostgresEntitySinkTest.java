@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("postgres")
-class PostgresEntitySinkTest extends EntityReportSinkContract {
+class PostgresEntitySinkTest extends JournalingReportSinkContract {
   @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();
 
   @Override

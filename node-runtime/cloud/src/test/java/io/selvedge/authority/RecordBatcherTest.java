@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
@@ -65,8 +65,8 @@ class RecordBatcherTest {
     return IntStream.rangeClosed(1, count)
         .mapToObj(i ->
             signer.sign(
-                new Subject("beijing", "edge1"),
-                new Scope.Fabric(),
+                new RecordSubjectId("beijing", "edge1"),
+                new ReplicationScope.Fabric(),
                 new RecordVersion(0, i),
                 endpoint))
         .toList();

@@ -3,7 +3,7 @@
 package io.selvedge.authority;
 
 import io.selvedge.actors.site.SiteCommand;
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +14,7 @@ public final class RecordedOutagesView {
   private RecordedOutagesView() {}
 
   /** Returns the edges that are recorded as offline if a status lasts for a minute. */
-  public static List<String> offlineEdges(EvaluatedStatus evaluated) {
+  public static List<String> offlineEdges(FabricStatusWithHealth evaluated) {
     var lost = new HashMap<String, Instant>();
     var now = evaluated.status().at();
     var _ = HealthMonitor.outageChanges(evaluated, Map.of(), lost, now);

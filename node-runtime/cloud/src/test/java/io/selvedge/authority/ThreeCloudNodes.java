@@ -9,7 +9,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.record.SignedRecord;
@@ -38,8 +38,8 @@ final class ThreeCloudNodes implements AutoCloseable {
   static final List<String> ADDRESSES = List.of("127.0.82.1", "127.0.82.2", "127.0.82.3");
 
   private final SecureRandom random = new SecureRandom();
-  private final Map<RecordSlot, SignedRecord> published = new ConcurrentHashMap<>();
-  private final Map<RecordSlot, Payload> payloads = new ConcurrentHashMap<>();
+  private final Map<RecordSlotKey, SignedRecord> published = new ConcurrentHashMap<>();
+  private final Map<RecordSlotKey, Payload> payloads = new ConcurrentHashMap<>();
   private final List<CloudNodeProcess> nodes = new ArrayList<>();
   private final Path directory;
   private final LargeFabricManifests manifests;

@@ -61,8 +61,7 @@ class ClusterLoopsTest {
     assertThat(step()).as("before the retry is due").isEqualTo("JoinFailed");
     now.set(now.get().plusSeconds(2));
     assertThat(step()).isEqualTo("Joined");
-    assertThat(
-            ClusterTokenAndStatusLoop.status(host.inventory().values(), "", "").healthy().values())
+    assertThat(ClusterObjectUpdateLoop.status(host.inventory().values(), "", "").healthy().values())
         .map(MemberClusterConditions.Condition::reason)
         .containsExactly("TunnelsDown");
 
@@ -80,7 +79,7 @@ class ClusterLoopsTest {
     host.invitations().remove("shanghai");
     assertThat(joinedReason(host)).isEqualTo("Removed");
 
-    var status = ClusterTokenAndStatusLoop.status(member.inventory().values(), "cluster-token", "");
+    var status = ClusterObjectUpdateLoop.status(member.inventory().values(), "cluster-token", "");
     assertThat(Objects.requireNonNull(status.joined().get("shanghai")).message())
         .contains("no connector reaches the host", "join again with a new token");
     assertThat(member.entry("shanghai").unreachableHostNote()).isEmpty();
@@ -132,7 +131,7 @@ class ClusterLoopsTest {
   }
 
   private static String joinedReason(LoopbackCluster side) throws IOException {
-    var status = ClusterTokenAndStatusLoop.status(side.inventory().values(), "cluster-token", "");
+    var status = ClusterObjectUpdateLoop.status(side.inventory().values(), "cluster-token", "");
     return Objects.requireNonNull(status.joined().get("shanghai")).reason();
   }
 }

@@ -6,18 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.GrantAwaiter;
 import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeGrantWaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.plan.Fabrics;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,13 +54,14 @@ class OfflineEdgeRevokerTest {
       """;
 
   @TempDir private Path directory;
-  private final View view = Fabrics.view(Fabrics.of(List.of(edge(1), edge(2), edge(3)), Map.of()));
+  private final TrustedFabricView view =
+      Fabrics.view(Fabrics.of(List.of(edge(1), edge(2), edge(3)), Map.of()));
   private final ActiveProblems problems = new ActiveProblems();
   private final Map<String, Instant> since = new HashMap<>(Map.of("node1", Instant.EPOCH));
   private final Set<String> expected = new HashSet<>();
   private final Set<String> reached = new HashSet<>(Set.of("node0", "node2", "node3"));
   private NodeEnrollment enrollment;
-  private RegistrationStore registrations;
+  private NodeKeyRegistrationStore registrations;
   private OfflineEdgeRevoker revoker;
   private Duration limit = Duration.ofHours(2);
   private long nanos;
@@ -75,8 +76,8 @@ class OfflineEdgeRevokerTest {
         new NodeEnrollment(
             authority,
             Files.createDirectory(directory.resolve("intent")),
-            (_, _) -> new GrantAwaiter.PublishedRecords(List.of(), List.of()));
-    registrations = new RegistrationStore(authority.registrations());
+            (_, _) -> new NodeGrantWaiter.PublishedRecords(List.of(), List.of()));
+    registrations = new NodeKeyRegistrationStore(authority.registrations());
     for (int node = 0; node <= 3; node++) {
       register(node, node);
     }

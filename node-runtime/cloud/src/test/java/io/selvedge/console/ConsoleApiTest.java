@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.AuditEventFactory;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
-import io.selvedge.model.NodeSelection;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
@@ -62,8 +62,8 @@ class ConsoleApiTest {
 
   @Test
   void groupsOnlyEdgesWithoutSiteLabelTogether() throws Exception {
-    console.write(console.events.declared(4, "unlabeled", "", Role.EDGE, 2));
-    console.write(console.events.declared(5, "ship", "ship", Role.EDGE, 2));
+    console.write(console.events.declared(4, "unlabeled", "", NodeRole.EDGE, 2));
+    console.write(console.events.declared(5, "ship", "ship", NodeRole.EDGE, 2));
     console.declare(Map.of("ship", Map.of("selvedge.io/site", "ship")), PolicyIntent.EMPTY);
 
     assertThat(texts(get("overview"), "sites", "name"))
@@ -218,7 +218,7 @@ class ConsoleApiTest {
   void listsCommunitiesWithTheStatesOfTheirMembers() throws Exception {
     console.write(console.events.community("line", 0, 1, 3));
     console.write(console.events.community("sites=plant", 0, 1, 2));
-    var bySite = new NodeSelection(LabelSelector.ALL, "selvedge.io/site");
+    var bySite = new CommunityNodeSelector(LabelSelector.ALL, "selvedge.io/site");
     console.communities.put("sites", new Intent.CommunityIntent("sites", new TreeSet<>(), bySite));
     console.declare(Map.of(), PolicyIntent.EMPTY);
     console.report(0, 3, TunnelStage.LOST, 10);

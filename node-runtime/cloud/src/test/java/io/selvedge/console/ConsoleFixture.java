@@ -12,27 +12,27 @@ import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.JdbcAuditRecorder;
 import io.selvedge.actors.audit.JdbcAuditStatusReader;
 import io.selvedge.actors.audit.JdbcAuditTrail;
-import io.selvedge.actors.persistence.Journal;
+import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.TestJournals;
-import io.selvedge.api.AuditApi;
+import io.selvedge.api.AuthorityApiHandler;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.api.SampleAuditHistory;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.Role;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.HealthInputs;
 import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeStatistics;
 import java.io.IOException;
@@ -70,7 +70,7 @@ final class ConsoleFixture implements AutoCloseable {
   final List<Problem> rejections = new CopyOnWriteArrayList<>();
   final List<DiagnosticsRequest> nodeQueries = new CopyOnWriteArrayList<>();
   final AuditEventFactory events = new AuditEventFactory();
-  final Journal journal;
+  final JournalDatabase journal;
   final ConsoleServer server;
   final Map<String, NodeStatistics> statistics = new ConcurrentHashMap<>();
 
@@ -96,10 +96,10 @@ final class ConsoleFixture implements AutoCloseable {
   record Login(String api, String cookie) {}
 
   ConsoleFixture(Path directory) throws JournalException, SQLException {
-    journal = Journal.open(TestJournals.file(directory), TestJournals.singleNode("cloud1"));
-    write(events.declared(0, "cloud1", "", Role.CONNECTOR, 0));
+    journal = JournalDatabase.open(TestJournals.file(directory), TestJournals.singleNode("cloud1"));
+    write(events.declared(0, "cloud1", "", NodeRole.CONNECTOR, 0));
     for (int edge = 1; edge <= 3; edge++) {
-      write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", Role.EDGE, 0));
+      write(events.declared(edge, "edge" + edge, edge < 3 ? "plant" : "shop", NodeRole.EDGE, 0));
       health(edge, HealthChange.Level.HEALTHY, "no problem is known", 1);
       report(0, edge, TunnelStage.ESTABLISHED, 1);
       report(edge, 0, TunnelStage.ESTABLISHED, 1);
@@ -109,7 +109,9 @@ final class ConsoleFixture implements AutoCloseable {
     report(2, 1, TunnelStage.ESTABLISHED, 1);
     Supplier<InMemoryAuthorityStatus> live =
         () -> new InMemoryAuthorityStatus(lastSeen, rejections, null);
-    var api = new AuditApi(new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
+    var api =
+        new AuthorityApiHandler(
+            new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);
     var granted =
         new FabricStatus.Node(
             "granted",
@@ -149,7 +151,7 @@ final class ConsoleFixture implements AutoCloseable {
       }
       return ApiResponse.ok(
           HealthModel.evaluate(
-              HealthInputs.recorded(inputs.nodes(), observations, inputs.outages())));
+              HealthModelInputs.recorded(inputs.nodes(), observations, inputs.outages())));
     }
     if (request instanceof DiagnosticsRequest.Statistics) {
       return ApiResponse.ok(new NodeStatistics.ByNode(Map.copyOf(statistics)));
@@ -188,9 +190,9 @@ final class ConsoleFixture implements AutoCloseable {
                 new TreeMap<>(),
                 new TreeSet<>(),
                 null,
-                CloudNetwork.NONE,
+                CloudPodNetworkSettings.NONE,
                 ConnectorPorts.DEFAULT,
-                FabricDns.DEFAULT,
+                FabricDnsSettings.DEFAULT,
                 false),
             new TreeMap<>(),
             communities,

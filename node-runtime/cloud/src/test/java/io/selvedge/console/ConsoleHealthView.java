@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.console;
 
-import io.selvedge.api.EvaluatedStatus;
+import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
 import java.time.Instant;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /** The health of a fabric as the console shows it, for tests in other packages. */
 public record ConsoleHealthView(Map<String, NodeHealth.State> nodes, List<String> problems) {
 
-  public static ConsoleHealthView of(EvaluatedStatus evaluated) {
+  public static ConsoleHealthView of(FabricStatusWithHealth evaluated) {
     var snapshot =
         new ConsoleSnapshot(evaluated, new ConsoleSnapshot.LiveFacts(Map.of(), Map.of(), null));
     return new ConsoleHealthView(

@@ -15,11 +15,11 @@ import io.selvedge.dryrun.DryRunResult.ChangeKind;
 import io.selvedge.dryrun.DryRunResult.HostResourceChange;
 import io.selvedge.dryrun.DryRunResult.TunnelChange;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
@@ -27,20 +27,20 @@ import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.Role;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.lang.management.ManagementFactory;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -211,11 +211,11 @@ class DryRunTest {
   /** Returns the resource keys in each node's plan, computed from the published records. */
   private SortedMap<String, Set<String>> plans() throws Exception {
     var decoded = records().stream().flatMap(record -> record.decode().stream()).toList();
-    var view = View.of(decoded, root.key());
+    var view = TrustedFabricView.of(decoded, root.key());
     var plans = new TreeMap<String, Set<String>>();
     view.grants()
         .forEach((node, grant) ->
-            plans.put(grant.payload().name(), keys(Planner.plan(node, view, HOST))));
+            plans.put(grant.payload().name(), keys(NodeNetworkPlanner.plan(node, view, HOST))));
     return plans;
   }
 
@@ -276,7 +276,7 @@ class DryRunTest {
     var pods = new TreeMap<>(isolated.policies().podsByNode());
     pods.put("n0", Objects.requireNonNull(pods.remove("n2")));
     var proposed =
-        withCloud(CloudNetwork.Cni.FLANNEL)
+        withCloud(CloudPodNetworkSettings.Cni.FLANNEL)
             .withPolicies(
                 new PolicyIntent(
                     true,
@@ -290,7 +290,7 @@ class DryRunTest {
         PolicyDiffCalculator.compare(
             PolicyIntent.EMPTY,
             proposed,
-            View.of(SignedRecordFilters.decoded(records()), root.key()),
+            TrustedFabricView.of(SignedRecordFilters.decoded(records()), root.key()),
             1_000);
 
     assertThat(diff.changes()).isEmpty();
@@ -303,13 +303,14 @@ class DryRunTest {
     var pods = new TreeMap<>(isolated.podsByNode());
     pods.put("outside-fabric", Objects.requireNonNull(pods.remove("n2")));
     var current = new PolicyIntent(true, true, isolated.policies(), SHOP, pods, false);
-    var proposed = withCloud(CloudNetwork.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
-    var view = View.of(SignedRecordFilters.decoded(records()), root.key());
+    var proposed =
+        withCloud(CloudPodNetworkSettings.Cni.CALICO).withPolicies(PolicyIntent.DISABLED);
+    var view = TrustedFabricView.of(SignedRecordFilters.decoded(records()), root.key());
 
     assertThat(PolicyDiffCalculator.compare(current, proposed, view, 1_000).changes()).isEmpty();
   }
 
-  private Intent withCloud(CloudNetwork.Cni cni) {
+  private Intent withCloud(CloudPodNetworkSettings.Cni cni) {
     var old = intent().fabric();
     var fabric =
         new FabricIntent(
@@ -319,9 +320,9 @@ class DryRunTest {
             old.connectors(),
             old.podPools(),
             null,
-            new CloudNetwork(cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
+            new CloudPodNetworkSettings(cni, new TreeSet<>(), new TreeMap<>(), new TreeMap<>()),
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     return new Intent(
         fabric, nodes, communities, new TreeMap<>(), ClusterSetIntent.NONE, PolicyIntent.EMPTY);
@@ -350,7 +351,7 @@ class DryRunTest {
         .containsExactly(
             "- [shop/{app=a1} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp",
             "+ [shop/{app=a2} (5 pods)] to [shop/{app=a0} (5 pods)] on 5432/tcp");
-    var view = View.of(SignedRecordFilters.decoded(records()), root.key());
+    var view = TrustedFabricView.of(SignedRecordFilters.decoded(records()), root.key());
     var all = PolicyDiffCalculator.compare(PolicyIntent.EMPTY, after, view, 1_000);
     assertThat(all.complete()).isFalse();
     assertThat(all.notes()).singleElement().asString().contains("incomplete");
@@ -408,7 +409,7 @@ class DryRunTest {
         new TreeMap<>(Map.of(NetworkPolicy.Direction.INGRESS, List.of(rule))));
   }
 
-  private static Set<String> keys(Plan plan) {
+  private static Set<String> keys(NodeNetworkPlan plan) {
     var keys = new TreeSet<String>();
     keys.addAll(plan.ip().keySet());
     keys.addAll(plan.filter().keySet());
@@ -440,7 +441,7 @@ class DryRunTest {
 
   private void add(int from, int to) {
     for (int i = from; i <= to; i++) {
-      var roles = i == 0 ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE);
+      var roles = i == 0 ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : List.of(NodeRole.EDGE);
       var pods = Cidr.parse("10.%d.%d.0/24".formatted(i / 256, i % 256));
       nodes.put(
           "n" + i,
@@ -454,7 +455,7 @@ class DryRunTest {
               new TreeSet<>(List.of(pods)),
               List.of(),
               new TreeSet<>(),
-              CloudToEdgeAccess.PODS_ONLY,
+              CloudToEdgeAccessSettings.PODS_ONLY,
               0));
     }
   }
@@ -478,9 +479,9 @@ class DryRunTest {
             connectors,
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false),
         nodes,
         communities,

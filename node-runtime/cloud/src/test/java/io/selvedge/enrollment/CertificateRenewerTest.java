@@ -70,7 +70,8 @@ class CertificateRenewerTest {
     var intent = Files.createDirectory(temp.resolve("intent"));
     Files.writeString(intent.resolve("all.yaml"), SampleManifests.fabricOf(1));
     var offline =
-        new OfflineGrantAwaiter(JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
+        new OfflineNodeGrantIssuer(
+            JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
     nodes =
         new NodeEnrollment(authority, intent, offline)
             .enroll(
@@ -185,7 +186,7 @@ class CertificateRenewerTest {
   }
 
   private X509Certificate handshake() throws Exception {
-    return InvitationJoinTest.handshake(temp.resolve("node1"), temp.resolve("node0"));
+    return InvitationJoinProcedureTest.handshake(temp.resolve("node1"), temp.resolve("node0"));
   }
 
   private CompletionStage<String> deliver(IpAddress address, String line) {

@@ -11,13 +11,13 @@ import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
-import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.RemoteCidrLimits;
 import io.selvedge.model.RemoteClusterRoutes;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -274,7 +274,8 @@ class ClusterSetJoinerTest {
   void rejectsHostWhosePodCidrContainsAnAddressThatTheMemberUses() throws IOException {
     var token = host.invite("shanghai");
     var valid = request(member, token);
-    var limits = new RemoteCidrLimits("shanghai", Set.of(), Set.of(Cidr.parse("10.244.9.53/32")));
+    var limits =
+        new AllowedRemoteClusterCidrs("shanghai", Set.of(), Set.of(Cidr.parse("10.244.9.53/32")));
     var request =
         ClusterSetJoinRequest.sign(
             token,
@@ -388,7 +389,8 @@ class ClusterSetJoinerTest {
     assertThatThrownBy(() -> ClusterSetToken.parse(node.token()))
         .hasMessageContaining("for a node, not for a cluster");
     assertRejected(
-        () -> new InvitationJoin(node, temp.resolve("node")).join(), "no invitation for shanghai");
+        () -> new InvitationJoinProcedure(node, temp.resolve("node")).join(),
+        "no invitation for shanghai");
 
     var secret = Bytes.of(new byte[] {1, 2, 3});
     host.enrollment()

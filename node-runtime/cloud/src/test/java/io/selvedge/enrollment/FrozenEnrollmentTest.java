@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.authority.files.ClusterSetStore;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.frozen.FrozenFiles;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.Invitation;
@@ -71,7 +71,7 @@ class FrozenEnrollmentTest {
 
   @Test
   void readsRegistrationsAndInvitations() throws IOException {
-    var registration = new RegistrationStore(samples.resolve("registrations")).of("edge9");
+    var registration = new NodeKeyRegistrationStore(samples.resolve("registrations")).of("edge9");
     var invitation = new InvitationStore(samples.resolve("invitations")).of("edge9").orElseThrow();
 
     var keys = Objects.requireNonNull(registration.keys());

@@ -14,9 +14,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
@@ -50,7 +50,7 @@ public final class LoopbackCluster implements AutoCloseable {
   private final List<SignedRecord> records = new ArrayList<>();
   private final Map<String, Payload> published = new HashMap<>();
   private final AtomicBoolean stalled = new AtomicBoolean();
-  private final JoinListener listener;
+  private final JoinHttpsServer listener;
   private final JoinServerInfo server;
   private long sequence;
 
@@ -77,10 +77,10 @@ public final class LoopbackCluster implements AutoCloseable {
         new NodeEnrollment(
             new AuthorityDirectory(directory.resolve("authority")),
             directory.resolve("intent"),
-            (_, _) -> new GrantAwaiter.PublishedRecords(publish(), List.of()));
+            (_, _) -> new NodeGrantWaiter.PublishedRecords(publish(), List.of()));
     listener =
         Objects.requireNonNull(
-            JoinListener.open(
+            JoinHttpsServer.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 TlsContexts.of(TlsStores.in(node)),
                 enrollment,
@@ -118,7 +118,8 @@ public final class LoopbackCluster implements AutoCloseable {
     var authority =
         AuthorityDirectory.create(directory.resolve("authority"), root.signer(), name, random);
     var offline =
-        new OfflineGrantAwaiter(JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
+        new OfflineNodeGrantIssuer(
+            JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
     var nodes = new TreeMap<>(Map.of("cloud1", directory.resolve("cloud1")));
     var result = new NodeEnrollment(authority, manifests, offline).enroll(nodes);
     return new Enrolled(directory, name, List.copyOf(result.published()));
@@ -215,16 +216,21 @@ public final class LoopbackCluster implements AutoCloseable {
       case ClusterSetAdmission admission ->
           signer.sign(
               ClusterSetAdmission.subject(name, admission.name()),
-              new Scope.ClusterSet(),
+              new ReplicationScope.ClusterSet(),
               version,
               payload);
       case MemberClusterProfile _ ->
           signer.sign(
               MemberClusterProfile.subject(name),
-              new Scope.OfMemberCluster(name),
+              new ReplicationScope.OfMemberCluster(name),
               version,
               payload);
-      default -> signer.sign(new Subject(name, "membership"), new Scope.Fabric(), version, payload);
+      default ->
+          signer.sign(
+              new RecordSubjectId(name, "membership"),
+              new ReplicationScope.Fabric(),
+              version,
+              payload);
     };
   }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.persistence.JournalSettings;
-import io.selvedge.authority.files.RegistrationStore;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
@@ -161,17 +161,18 @@ class NodeEnrollmentTest {
     assertThat(directory("edge1")).doesNotExist();
   }
 
-  private static final GrantAwaiter UNREACHABLE_ISSUER =
+  private static final NodeGrantWaiter UNREACHABLE_ISSUER =
       (_, _) -> {
         throw new IOException("injected failure");
       };
 
   private NodeEnrollment.EnrollmentResult enroll(String... nodes) throws IOException {
     var journal = JournalSettings.parse("h2", "", authority.path());
-    return enrollment(new OfflineGrantAwaiter(journal, new TreeSet<>())).enroll(directories(nodes));
+    return enrollment(new OfflineNodeGrantIssuer(journal, new TreeSet<>()))
+        .enroll(directories(nodes));
   }
 
-  private NodeEnrollment enrollment(GrantAwaiter issuer) {
+  private NodeEnrollment enrollment(NodeGrantWaiter issuer) {
     return new NodeEnrollment(authority, temp.resolve("intent"), issuer);
   }
 
@@ -188,7 +189,7 @@ class NodeEnrollmentTest {
   }
 
   private RecordPublicKey registered(String node) {
-    var read = new RegistrationStore(authority.registrations()).read();
+    var read = new NodeKeyRegistrationStore(authority.registrations()).read();
     return Objects.requireNonNull(read.byNode().get(node)).recordKey();
   }
 

@@ -5,7 +5,7 @@ package io.selvedge.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.JoinRejectedException;
@@ -27,7 +27,7 @@ class ServiceAccountJoinValidatorTest {
   @Test
   void rejectsTokenWithMatchingNodeNameButOtherUid() throws IOException {
     Files.writeString(directory.resolve("all.yaml"), SampleManifests.fabricOf(1));
-    var intent = ((IntentResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
+    var intent = ((IntentLoadResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
     var admission =
         new ServiceAccountJoinValidator(
             uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),

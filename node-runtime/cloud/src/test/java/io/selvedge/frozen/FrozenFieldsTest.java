@@ -34,7 +34,7 @@ class FrozenFieldsTest {
   /** The queries between nodes and their replies, which are not public. */
   private static final List<String> DIAGNOSTICS =
       List.of(
-          "PeerRequest",
+          "PeerDiagnosticsRequest",
           "DnsResolveReply",
           "PingService$EchoReply",
           "NodeObservation",

@@ -20,9 +20,9 @@ import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.report.OutboxFile;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
-import io.selvedge.node.store.ReservedVersionFile;
+import io.selvedge.node.store.RecordVersionReservationFile;
 import io.selvedge.replication.record.RecordVerifier;
-import io.selvedge.report.OutboxLine;
+import io.selvedge.report.ReportOutboxEntry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +63,7 @@ class FrozenSamplesTest {
       assertThat(loaded.report().damaged()).isFalse();
       assertThat(loaded.records()).isNotEmpty().containsExactlyInAnyOrderElementsOf(expected);
     }
-    assertThat(ReservedVersionFile.open(data.resolve("sequence")).reserved())
+    assertThat(RecordVersionReservationFile.open(data.resolve("sequence")).reserved())
         .isEqualTo(new RecordVersion(2, 4096));
   }
 
@@ -75,8 +75,8 @@ class FrozenSamplesTest {
       assertThat(contents.damaged()).isFalse();
       assertThat(contents.lines())
           .hasSize(4)
-          .startsWith(new OutboxLine.Header(3, 5, new HybridTimestamp(7, 1)))
-          .endsWith(new OutboxLine.Acknowledged(3, 6));
+          .startsWith(new ReportOutboxEntry.Header(3, 5, new HybridTimestamp(7, 1)))
+          .endsWith(new ReportOutboxEntry.Acknowledged(3, 6));
     }
   }
 

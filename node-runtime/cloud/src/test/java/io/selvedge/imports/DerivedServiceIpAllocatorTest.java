@@ -24,23 +24,23 @@ class DerivedServiceIpAllocatorTest {
   private static final List<Cidr> CIDRS =
       List.of(Cidr.parse("10.96.0.0/29"), Cidr.parse("fd00:96::/64"));
 
-  private static final DerivedService TILL = derived("till", IpFamily.IPV4);
+  private static final DerivedClusterIpService TILL = derived("till", IpFamily.IPV4);
 
   private final SortedMap<String, ServiceIntent> declared = new TreeMap<>();
   private final DerivedServiceIpAllocator allocator = new DerivedServiceIpAllocator();
 
-  private static DerivedService derived(String name, IpFamily... families) {
+  private static DerivedClusterIpService derived(String name, IpFamily... families) {
     var ports = new TreeSet<>(List.of(new ServiceSpec.Port("", "TCP", 80, 80, 0)));
-    return new DerivedService(
+    return new DerivedClusterIpService(
         "shop", DerivedServiceNames.nearest(name), ports, 0, List.of(families), List.of());
   }
 
-  private SortedMap<String, ServiceIntent> allocate(DerivedService... services) {
+  private SortedMap<String, ServiceIntent> allocate(DerivedClusterIpService... services) {
     return allocator.addTo(declared, CIDRS, new DesiredServices(List.of(services), true));
   }
 
   private static List<IpAddress> addresses(
-      SortedMap<String, ServiceIntent> services, DerivedService service) {
+      SortedMap<String, ServiceIntent> services, DerivedClusterIpService service) {
     return Objects.requireNonNull(services.get(service.id())).spec().clusterIps();
   }
 

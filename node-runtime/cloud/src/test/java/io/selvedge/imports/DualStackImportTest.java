@@ -11,10 +11,10 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.ConditionCause;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TranslatedCluster;
 import java.util.List;
@@ -36,7 +36,7 @@ class DualStackImportTest {
 
     assertThat(readyAddresses()).containsExactly("10.100.1.7", "10.102.1.7", "fd00:102:0:1::7");
     assertThat(fixture.tillImport().conflicts())
-        .extracting(ConditionCause::reason)
+        .extracting(ServiceExportConditionReason::reason)
         .containsExactly("IPFamilyConflict");
   }
 
@@ -48,7 +48,7 @@ class DualStackImportTest {
 
     assertThat(readyAddresses()).containsExactly("fd00:100:0:1::7", "fd00:102:0:1::7");
     assertThat(fixture.planner().derivedServices())
-        .flatMap(DerivedService::families)
+        .flatMap(DerivedClusterIpService::families)
         .containsExactly(IPV6);
     assertThat(fixture.tillImport().conflicts()).isEmpty();
   }
@@ -94,7 +94,7 @@ class DualStackImportTest {
   }
 
   private void translate(TestCluster cluster, Map<Cidr, Cidr> own, Map<Cidr, Cidr> aliases) {
-    var translation = new AddressTranslation(new TreeMap<>(own), new TreeMap<>(aliases));
+    var translation = new ClusterCidrTranslation(new TreeMap<>(own), new TreeMap<>(aliases));
     new TranslatedCluster(cluster.withFamilies(IPV4, IPV6), translation)
         .records(2)
         .forEach(fixture::store);

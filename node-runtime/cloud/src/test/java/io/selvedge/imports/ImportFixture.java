@@ -8,31 +8,31 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.ExportedService;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload.FabricSettings;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.plan.Fabrics;
-import io.selvedge.plan.Planner;
-import io.selvedge.plan.service.DampedPeerState;
+import io.selvedge.plan.NodeNetworkPlanner;
+import io.selvedge.plan.service.FlapDampedLinkState;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestCluster;
 import java.util.Collection;
 import java.util.HashMap;
@@ -52,10 +52,10 @@ public final class ImportFixture {
   private static final long SINCE = 1_767_225_600;
 
   private final Map<Object, SignedRecord> records = new HashMap<>();
-  private final Map<Subject, DampedPeerState> links = new HashMap<>();
-  private ImportPlanner planner = new ImportPlanner();
+  private final Map<RecordSubjectId, FlapDampedLinkState> links = new HashMap<>();
+  private MultiClusterServicePlanner planner = new MultiClusterServicePlanner();
   private TrustedServices services = TrustedServices.NONE;
-  private TrustedExports exports = TrustedExports.NONE;
+  private TrustedServiceExports exports = TrustedServiceExports.NONE;
   private long version = 1;
 
   public ImportFixture() {
@@ -82,7 +82,11 @@ public final class ImportFixture {
     store(
         SHANGHAI
             .signer(0)
-            .sign(self, new Scope.OfNode(self), nextVersion(), new RemoteClusterRoutes(routes)));
+            .sign(
+                self,
+                new ReplicationScope.OfNode(self),
+                nextVersion(),
+                new RemoteClusterRoutes(routes)));
   }
 
   /** Removes the records of the cluster set. */
@@ -112,38 +116,38 @@ public final class ImportFixture {
             Cidr.parse("100.71.0.0/16"),
             new TreeMap<>(Map.of(self, List.of(SHANGHAI.publicAddress()))),
             1400,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     store(
         SHANGHAI
             .authority()
             .sign(
-                new Subject(SHANGHAI.name(), "fabric"),
-                new Scope.Fabric(),
+                new RecordSubjectId(SHANGHAI.name(), "fabric"),
+                new ReplicationScope.Fabric(),
                 nextVersion(),
                 settings));
   }
 
   void restart() {
-    planner = new ImportPlanner();
+    planner = new MultiClusterServicePlanner();
   }
 
   void restartWithoutMcs() {
-    planner = new ImportPlanner(false);
+    planner = new MultiClusterServicePlanner(false);
   }
 
   void connectorUnresponsive() {
-    links.put(SHANGHAI.subject(0), new DampedPeerState(DampedPeerState.State.DOWN, 0, 0));
+    links.put(SHANGHAI.subject(0), new FlapDampedLinkState(FlapDampedLinkState.State.DOWN, 0, 0));
   }
 
   void edgeDown() {
-    link(1, DampedPeerState.State.DOWN);
+    link(1, FlapDampedLinkState.State.DOWN);
   }
 
-  void link(int node, DampedPeerState.State state) {
-    links.put(SHANGHAI.subject(node), new DampedPeerState(state, 0, 0));
+  void link(int node, FlapDampedLinkState.State state) {
+    links.put(SHANGHAI.subject(node), new FlapDampedLinkState(state, 0, 0));
   }
 
   /** Makes a node report on the pod of {@link #till(TestCluster, int, int)}. */
@@ -153,7 +157,7 @@ public final class ImportFixture {
         new LocalServicePods.Entry(
             TILL, "till-0", SHANGHAI.pods(node).address(address), claim, 0, false);
     var pods = new LocalServicePods(new TreeSet<>(List.of(entry)), false);
-    store(SHANGHAI.signer(node).sign(self, new Scope.OfNode(self), nextVersion(), pods));
+    store(SHANGHAI.signer(node).sign(self, new ReplicationScope.OfNode(self), nextVersion(), pods));
   }
 
   /** Returns a labeled Service {@code shop/till} with one pod on a node of a cluster. */
@@ -211,13 +215,14 @@ public final class ImportFixture {
     exports = GlobalServiceFixture.read(view(), cluster, service);
   }
 
-  private View view() {
+  private TrustedFabricView view() {
     var decoded = records.values().stream().flatMap(each -> each.decode().stream()).toList();
-    return View.of(decoded, SHANGHAI.root().key());
+    return TrustedFabricView.of(decoded, SHANGHAI.root().key());
   }
 
   void overBudget(TestCluster cluster, String problem) {
-    exports = new TrustedExports(exports.copies(), new TreeMap<>(Map.of(cluster.name(), problem)));
+    exports =
+        new TrustedServiceExports(exports.copies(), new TreeMap<>(Map.of(cluster.name(), problem)));
   }
 
   public void withdraw(TestCluster cluster) {
@@ -227,7 +232,7 @@ public final class ImportFixture {
   /** Passes the current state to the planner, and returns the changed services. */
   public SortedSet<String> update() {
     var view = view();
-    var plan = Planner.plan(SHANGHAI.subject(0), view, Fabrics.DEFAULTS);
+    var plan = NodeNetworkPlanner.plan(SHANGHAI.subject(0), view, Fabrics.DEFAULTS);
     return planner.update(new ServiceDnsSnapshot(services, view, plan, links, exports));
   }
 
@@ -238,7 +243,7 @@ public final class ImportFixture {
     planner.update(new ServiceDnsSnapshot(services, view, null, links, exports));
   }
 
-  public ImportPlanner planner() {
+  public MultiClusterServicePlanner planner() {
     return planner;
   }
 

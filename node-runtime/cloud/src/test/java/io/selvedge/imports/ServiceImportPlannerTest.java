@@ -9,10 +9,10 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceExportSettings;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.testing.TestCluster;
@@ -120,7 +120,7 @@ class ServiceImportPlannerTest {
         .containsExactly("shanghai 10.101.0.7 true", "suzhou 10.193.0.7 true");
     assertThat(fixture.till().derived())
         .filteredOn(each -> each.name().equals(DerivedServiceNames.inCluster("till", "suzhou")))
-        .flatMap(DerivedService::backends)
+        .flatMap(DerivedClusterIpService::backends)
         .map(each -> each.address().toString())
         .containsExactly("10.193.0.7");
   }
@@ -133,7 +133,7 @@ class ServiceImportPlannerTest {
     assertThat(endpoints())
         .containsExactly("beijing [8080] serving", "beijing [8443] ready", "shanghai [8080] ready");
     assertThat(fixture.tillImport().conflicts())
-        .extracting(ConditionCause::reason)
+        .extracting(ServiceExportConditionReason::reason)
         .containsExactly("PortConflict");
   }
 
@@ -141,7 +141,9 @@ class ServiceImportPlannerTest {
   void retainsClusterSetIpWhileExportersChange() {
     fixture.declare(service(SHANGHAI));
     var pending = fixture.tillImport();
-    assertThat(pending.notReady()).extracting(ConditionCause::reason).isEqualTo("Pending");
+    assertThat(pending.notReady())
+        .extracting(ServiceExportConditionReason::reason)
+        .isEqualTo("Pending");
     var derived = fixture.planner().derivedServices().getFirst();
     assertThat(derived.name()).isEqualTo(DERIVED);
 
@@ -166,7 +168,7 @@ class ServiceImportPlannerTest {
 
     var planned = fixture.tillImport();
     assertThat(planned.notReady())
-        .extracting(ConditionCause::reason)
+        .extracting(ServiceExportConditionReason::reason)
         .isEqualTo("IPFamilyNotSupported");
     assertThat(planned.derived()).isNull();
     assertThat(planned.endpoints()).isEmpty();

@@ -3,7 +3,7 @@
 package io.selvedge.driver;
 
 import io.selvedge.driver.netlink.Netlink;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -47,7 +47,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
   /** Returns a runner for the network namespace that is mounted at a path. */
   public CommandRunner inNamespace(Path namespace) {
     return new CommandRunner(
-        Immutable.concat(prefix, List.of("nsenter", NAMESPACE_OPTION + namespace)), timeout);
+        ImmutableCopies.concat(prefix, List.of("nsenter", NAMESPACE_OPTION + namespace)), timeout);
   }
 
   /**
@@ -133,7 +133,7 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
    */
   public Output attempt(Map<String, String> environment, String input, List<String> command)
       throws IOException {
-    var line = Immutable.concat(prefix, command);
+    var line = ImmutableCopies.concat(prefix, command);
     var builder = new ProcessBuilder(line);
     builder.environment().put("LC_ALL", "C");
     builder.environment().putAll(environment);

@@ -3,7 +3,7 @@
 package io.selvedge.driver;
 
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
 import java.util.List;
@@ -13,10 +13,10 @@ import java.util.List;
  * controls the resulting security associations (SAs). The daemon is a separate process that
  * outlives the JVM.
  */
-public interface IpsecBackend extends Driver<IpsecResource> {
+public interface IpsecBackend extends HostConfigDriver<IpsecResource> {
 
   @Override
-  List<HostResource> observe() throws IOException;
+  List<HostNetworkResource> observe() throws IOException;
 
   /**
    * Returns all current IKE SAs of the daemon, including those of connections that are not in the

@@ -12,13 +12,13 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.LocalPrivateKey;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
@@ -72,12 +72,12 @@ public abstract class IpsecBackendContract {
   void observesAppliedResources() throws IOException {
     apply(left(), LEFT_KEY.publicKey(), leftToRight());
 
-    assertThat(HostResource.keys(left().observe()))
+    assertThat(HostNetworkResource.keys(left().observe()))
         .containsExactly(leftToRight().key(), new LocalPrivateKey(LEFT_KEY.publicKey()).key());
     assertThat(diff(left(), LEFT_KEY.publicKey(), leftToRight()).isEmpty()).isTrue();
 
     apply(left(), LEFT_KEY.publicKey());
-    assertThat(HostResource.keys(left().observe()))
+    assertThat(HostNetworkResource.keys(left().observe()))
         .containsExactly(new LocalPrivateKey(LEFT_KEY.publicKey()).key());
 
     left().apply(HostResourceDiff.between(left().observe(), new TreeMap<>()));
@@ -468,9 +468,9 @@ public abstract class IpsecBackendContract {
     assertThat(diff(backend, key, connections).isEmpty()).isTrue();
   }
 
-  public static SortedMap<String, PlannedResource<IpsecResource>> desired(
+  public static SortedMap<String, PlannedHostResource<IpsecResource>> desired(
       IkeKey key, Connection... connections) {
-    var desired = new TreeMap<String, PlannedResource<IpsecResource>>();
+    var desired = new TreeMap<String, PlannedHostResource<IpsecResource>>();
     desired.put(new LocalPrivateKey(key).key(), planned(new LocalPrivateKey(key)));
     for (var connection : connections) {
       desired.put(connection.key(), planned(connection));
@@ -478,9 +478,9 @@ public abstract class IpsecBackendContract {
     return desired;
   }
 
-  private static PlannedResource<IpsecResource> planned(IpsecResource resource) {
-    return new PlannedResource<>(
-        resource, new PlanReason("required by the contract test", List.of()));
+  private static PlannedHostResource<IpsecResource> planned(IpsecResource resource) {
+    return new PlannedHostResource<>(
+        resource, new PlanEntryExplanation("required by the contract test", List.of()));
   }
 
   public static SortedSet<Cidr> cidrs(String... texts) {

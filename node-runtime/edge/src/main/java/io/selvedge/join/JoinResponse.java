@@ -12,7 +12,7 @@ import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -93,7 +93,7 @@ public record JoinResponse(
     require(isCertified(ikeKey), "a certificate that was not issued for this node's key");
     require(records.stream().allMatch(new RecordVerifier()), "a record with an invalid signature");
     var decoded = SignedRecordFilters.decoded(records);
-    var view = View.of(decoded, invitation.root());
+    var view = TrustedFabricView.of(decoded, invitation.root());
     var self = view.writerOf(recordKey);
     var grant = view.nodeGrant(self);
     if (self == null || grant == null) {

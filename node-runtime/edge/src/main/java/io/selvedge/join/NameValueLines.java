@@ -3,9 +3,9 @@
 package io.selvedge.join;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
@@ -20,7 +20,7 @@ import java.util.TreeMap;
  */
 public record NameValueLines(SortedMap<String, String> byName) {
   public NameValueLines {
-    byName = Immutable.sortedMap(byName);
+    byName = ImmutableCopies.sortedMap(byName);
   }
 
   public static NameValueLines parse(String text) {
@@ -45,7 +45,7 @@ public record NameValueLines(SortedMap<String, String> byName) {
   }
 
   public String text() {
-    return Texts.join(
+    return TextFormatting.join(
         "", byName.entrySet(), field -> field.getKey() + "=" + field.getValue() + "\n");
   }
 

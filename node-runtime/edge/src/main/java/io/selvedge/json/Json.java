@@ -6,7 +6,7 @@ import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.ParameterizedType;
@@ -89,7 +89,7 @@ public final class Json {
   private static @Nullable Object sanitize(@Nullable Object tree) {
     return switch (tree) {
       case String text ->
-          Texts.truncate(text, MAX_UNTRUSTED_LENGTH).replaceAll("[\\p{Cc}\\p{Cf}]", " ");
+          TextFormatting.truncate(text, MAX_UNTRUSTED_LENGTH).replaceAll("[\\p{Cc}\\p{Cf}]", " ");
       case Number number when number instanceof Integer || number instanceof Long ->
           Math.max(0, number.longValue());
       case null, default -> mapChildren(tree, Json::sanitize);

@@ -11,29 +11,29 @@ import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.AkkaClusterManager;
 import io.selvedge.membership.AkkaClusterSettings;
 import io.selvedge.membership.AkkaClusterTimings;
-import io.selvedge.membership.RemoteQueryService;
-import io.selvedge.membership.TlsPeerCheck;
+import io.selvedge.membership.NodeQueryResponder;
+import io.selvedge.membership.TlsPeerAuthorizer;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.cluster.AkkaClusterJoinDelay;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.diagnostics.DiagnosticsService;
 import io.selvedge.node.renewal.CertificateRenewal;
 import io.selvedge.node.renewal.NodeCertificateManager;
-import io.selvedge.node.report.ReportSink;
+import io.selvedge.node.report.AuditReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.QueueStats;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import java.io.IOException;
@@ -81,20 +81,20 @@ final class AkkaClusterStarter implements AutoCloseable {
   private final AtomicLong sweptAt = new AtomicLong(MonotonicClock.nowMillis());
   private final NodeSettings settings;
   private final NodeIdentity identity;
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final BooleanSupplier overloaded;
   private final AkkaClusterJoinDelay joinGate;
 
   private final DiagnosticsService diagnostics;
   private final NodeCertificateManager certificate;
   private volatile @Nullable AkkaClusterManager clusterManager;
-  private volatile @Nullable View latest;
+  private volatile @Nullable TrustedFabricView latest;
   private @Nullable Thread startThread;
 
   /** The component to run in the Akka cluster, or null until the cluster may start. */
   private @Nullable AkkaClusterComponent component;
 
-  private volatile @Nullable NodeAuthority authority;
+  private volatile @Nullable EmbeddedAuthority authority;
   private @Nullable String site;
   private boolean closed;
 
@@ -107,7 +107,7 @@ final class AkkaClusterStarter implements AutoCloseable {
   AkkaClusterStarter(
       NodeSettings settings,
       NodeIdentity identity,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       BooleanSupplier overloaded,
       PodPinger pods) {
     this.settings = settings;
@@ -137,9 +137,9 @@ final class AkkaClusterStarter implements AutoCloseable {
    * peers may still appear while the node's records differ from those of its gossip neighbors, or
    * while it lacks the records of some Community members.
    */
-  private StatusRegistry.PeerPaths paths() {
+  private NodeStatusRegistry.PeerPaths paths() {
     var paths = statusRegistry.paths();
-    return new StatusRegistry.PeerPaths(
+    return new NodeStatusRegistry.PeerPaths(
         paths.peers(),
         paths.complete()
             && statusRegistry.replication().inSync()
@@ -147,7 +147,7 @@ final class AkkaClusterStarter implements AutoCloseable {
             && knowsAllMembers(currentView()));
   }
 
-  private boolean knowsAllMembers(View view) {
+  private boolean knowsAllMembers(TrustedFabricView view) {
     return view.communities().entrySet().stream()
         .filter(each -> view.isMember(identity.subject(), each.getKey()))
         .allMatch(each -> view.members(each.getKey()).equals(each.getValue().payload().members()));
@@ -157,7 +157,7 @@ final class AkkaClusterStarter implements AutoCloseable {
    * Returns the current view, which is the trusted state derived from the node's records. Must not
    * be called before the first {@link #update}.
    */
-  private View currentView() {
+  private TrustedFabricView currentView() {
     return Objects.requireNonNull(latest);
   }
 
@@ -177,7 +177,7 @@ final class AkkaClusterStarter implements AutoCloseable {
    * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka
    * reconnects immediately. Does not block.
    */
-  void reconnect(Set<Subject> peers) {
+  void reconnect(Set<RecordSubjectId> peers) {
     var view = latest;
     if (view == null || clusterManager == null) {
       return;
@@ -213,11 +213,12 @@ final class AkkaClusterStarter implements AutoCloseable {
    * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects
    * reports until the journal is open.
    */
-  @Nullable ReportSink reports() {
-    return identity.grant().roles().contains(Role.CLOUD) ? this::submitReport : null;
+  @Nullable AuditReportSink reports() {
+    return identity.grant().roles().contains(NodeRole.CLOUD) ? this::submitReport : null;
   }
 
-  private CompletionStage<ReportAck> submitReport(Subject node, ReportMessage.FromNode message) {
+  private CompletionStage<ReportAck> submitReport(
+      RecordSubjectId node, ReportMessage.FromNode message) {
     var open = authority;
     if (open == null) {
       return CompletableFuture.failedFuture(
@@ -240,7 +241,7 @@ final class AkkaClusterStarter implements AutoCloseable {
    * seed nodes. The first call starts the Akka cluster member in the background. Never waits for
    * the authority's journal.
    */
-  synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
+  synchronized void update(TrustedFabricView view, ActorRef<NodeGuardian.Message> guardian) {
     var before = latest;
     latest = view;
     var running = clusterManager;
@@ -254,7 +255,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     } else if (component != null) {
       start(component); // Retry, because the TLS key could not be read earlier.
     } else if (startThread == null) {
-      boolean cloud = identity.grant().roles().contains(Role.CLOUD);
+      boolean cloud = identity.grant().roles().contains(NodeRole.CLOUD);
       startThread =
           Thread.ofVirtual().name("cluster-start").start(cloud ? () -> open(guardian) : this::join);
     }
@@ -301,7 +302,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     return new StalledConnectionAborter(new CommandRunner(List.of()), settings.clusterPort());
   }
 
-  private void updateSeeds(AkkaClusterManager running, View view) {
+  private void updateSeeds(AkkaClusterManager running, TrustedFabricView view) {
     var current = view.nodeGrant(identity.subject());
     var own = current == null ? identity.grant() : current;
     running.update(
@@ -323,7 +324,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     joinGate.await();
     synchronized (this) {
       if (!closed) {
-        component = new RemoteQueryService(this::handleRemoteQuery);
+        component = new NodeQueryResponder(this::handleRemoteQuery);
         start(component);
       }
     }
@@ -331,7 +332,7 @@ final class AkkaClusterStarter implements AutoCloseable {
 
   /** Opens the authority, retrying with backoff until its journal is available. */
   private void open(ActorRef<NodeGuardian.Message> guardian) {
-    var provider = NodeAuthority.Provider.find().orElse(null);
+    var provider = EmbeddedAuthority.Provider.find().orElse(null);
     if (provider == null) {
       new FailureReporter("authority", "run 'selvedge node install' again, and restart the node")
           .persists("this cloud node was started with the class path of an edge", null);
@@ -352,8 +353,8 @@ final class AkkaClusterStarter implements AutoCloseable {
     }
   }
 
-  private NodeAuthority.AuthorityDependencies host(ActorRef<NodeGuardian.Message> guardian) {
-    return new NodeAuthority.AuthorityDependencies(
+  private EmbeddedAuthority.AuthorityDependencies host(ActorRef<NodeGuardian.Message> guardian) {
+    return new EmbeddedAuthority.AuthorityDependencies(
         identity,
         this::currentView,
         statusRegistry::serviceInputs,
@@ -368,7 +369,8 @@ final class AkkaClusterStarter implements AutoCloseable {
         },
         records ->
             guardian.tell(
-                new NodeGuardian.InputReceived(new NodeInput.AuthorityRecordsPublished(records))));
+                new NodeGuardian.InputReceived(
+                    new NodeAgentInputEvent.AuthorityRecordsPublished(records))));
   }
 
   private Map<String, Instant> lastSeen() {
@@ -380,7 +382,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     return lastSeen;
   }
 
-  private synchronized void startWithAuthority(NodeAuthority opened) {
+  private synchronized void startWithAuthority(EmbeddedAuthority opened) {
     if (closed) {
       opened.close();
     } else {
@@ -389,7 +391,7 @@ final class AkkaClusterStarter implements AutoCloseable {
       statusRegistry.setIntent(opened::intent);
       diagnostics.setAuditReader(opened::readRecordedHealth);
 
-      component = opened.component().and(new RemoteQueryService(this::handleRemoteQuery));
+      component = opened.component().and(new NodeQueryResponder(this::handleRemoteQuery));
       start(component);
     }
   }
@@ -404,7 +406,7 @@ final class AkkaClusterStarter implements AutoCloseable {
                   settings.clusterPort(),
                   identity.grant().hasAuthority(),
                   stores,
-                  new TlsPeerCheck((address, key) ->
+                  new TlsPeerAuthorizer((address, key) ->
                       currentView().acceptsTlsPeer(identity.grant(), address, key))),
               AkkaClusterTimings.defaults(),
               component);
@@ -457,7 +459,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     if (open != null) {
       return open.answer(line);
     }
-    return identity.grant().roles().contains(Role.CLOUD)
+    return identity.grant().roles().contains(NodeRole.CLOUD)
         ? "{\"status\":503,\"body\":{\"problem\":\"the authority's journal is not open yet: try"
             + " again shortly, or check the node's log\"}}"
         : "{\"error\":\"this node does not run the authority\"}";

@@ -3,8 +3,8 @@
 package io.selvedge.node;
 
 import io.selvedge.driver.IpsecBackend;
-import io.selvedge.driver.ip.KernelMonitor;
-import io.selvedge.driver.ipsec.CharonIpsec;
+import io.selvedge.driver.ip.NetlinkChangeMonitor;
+import io.selvedge.driver.ipsec.CharonIpsecBackend;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.ConnectorIpsecBackend;
@@ -12,13 +12,13 @@ import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.driver.ipsec.IkeWorkerIpsecBackend;
 import io.selvedge.driver.ipsec.LocalIkeKeyPair;
 import io.selvedge.driver.ipsec.OnDemandCharon;
-import io.selvedge.node.reconcile.ReconcileStage;
+import io.selvedge.node.reconcile.HostReconcileStage;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -81,7 +81,7 @@ record IkeDaemons(
     return new IkeDaemons(relay, direct, endToEnd, new LinkedHashMap<>(), key);
   }
 
-  void watch(KernelMonitor kernel) {
+  void watch(NetlinkChangeMonitor kernel) {
     var all =
         new ArrayList<>(
             direct == null || endToEnd == null
@@ -99,7 +99,7 @@ record IkeDaemons(
    */
   IpsecBackend relayBackend() {
     return workers.isEmpty()
-        ? new CharonIpsec(relay, List.of(key))
+        ? new CharonIpsecBackend(relay, List.of(key))
         : new ConnectorIpsecBackend(relay, workers, key);
   }
 
@@ -109,10 +109,10 @@ record IkeDaemons(
    * @param onReconnect called when a worker responds again, in which case it may have lost its
    *     configuration
    */
-  List<ReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
+  List<HostReconcileStage<IpsecResource>> workerStages(Runnable onReconnect) {
     return workers.entrySet().stream()
         .map(each ->
-            ReconcileStage.dependent(
+            HostReconcileStage.dependent(
                 "ipsec-worker-" + each.getKey().number(),
                 new IkeWorkerIpsecBackend(
                     each.getValue(),
@@ -124,22 +124,22 @@ record IkeDaemons(
   }
 
   /** Like {@link #workerStages}, for the daemons that start on demand. */
-  List<ReconcileStage<IpsecResource>> onDemandStages(Runnable onReconnect) {
+  List<HostReconcileStage<IpsecResource>> onDemandStages(Runnable onReconnect) {
     return direct == null || endToEnd == null
         ? List.of()
         : List.of(
-            stage("ipsec-direct", direct, Plan::direct, onReconnect),
-            stage("ipsec-end-to-end", endToEnd, Plan::endToEnd, onReconnect));
+            stage("ipsec-direct", direct, NodeNetworkPlan::direct, onReconnect),
+            stage("ipsec-end-to-end", endToEnd, NodeNetworkPlan::endToEnd, onReconnect));
   }
 
-  private static ReconcileStage<IpsecResource> stage(
+  private static HostReconcileStage<IpsecResource> stage(
       String name,
       OnDemandCharon daemon,
-      Function<Plan, SortedMap<String, PlannedResource<IpsecResource>>> planned,
+      Function<NodeNetworkPlan, SortedMap<String, PlannedHostResource<IpsecResource>>> planned,
       Runnable onReconnect) {
     var client = daemon.newClient();
     client.onReconnect(onReconnect);
-    return ReconcileStage.dependent(name, client, planned.andThen(daemon::required));
+    return HostReconcileStage.dependent(name, client, planned.andThen(daemon::required));
   }
 
   /**

@@ -14,20 +14,20 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
-import io.selvedge.node.core.NodeCore;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.health.HealthActor;
-import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.core.NodeAgentStateMachine;
+import io.selvedge.node.health.PeerHealthProbeActor;
+import io.selvedge.node.paths.PathControllerActor;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
-import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.report.ReportOutboxActor;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeLatencyTracker;
 import io.selvedge.node.uplinks.UplinksActor;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -38,18 +38,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The guardian actor of the node agent. It supervises the agent's other actors, passes their events
- * to {@link NodeCore}, and dispatches the resulting effects to them.
+ * to {@link NodeAgentStateMachine}, and dispatches the resulting effects to them.
  */
 final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
   sealed interface Message {}
 
   /**
-   * A message that delivers one input event to {@link NodeCore}.
+   * A message that delivers one input event to {@link NodeAgentStateMachine}.
    *
    * @param at the time of the event, in monotonic nanoseconds
    */
-  record InputReceived(NodeInput input, long at) implements Message {
-    InputReceived(NodeInput input) {
+  record InputReceived(NodeAgentInputEvent input, long at) implements Message {
+    InputReceived(NodeAgentInputEvent input) {
       this(input, System.nanoTime());
     }
   }
@@ -63,25 +63,25 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
    * actor handles. The child actors send their events to the given {@code core} consumer.
    */
   interface ChildActorFactory {
-    Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core);
+    Behavior<ReplicationActor.Command> replication(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core);
+    Behavior<NodeAgentEffect.Reconcile> reconciler(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<PathsActor.Command> paths(Consumer<NodeInput> core);
+    Behavior<PathControllerActor.Command> paths(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<HealthActor.Command> health(Consumer<NodeInput> core);
+    Behavior<PeerHealthProbeActor.Command> health(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<ServicesActor.Command> services(Consumer<NodeInput> core);
+    Behavior<ServicesActor.Command> services(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core);
+    Behavior<PolicyActor.Command> policies(Consumer<NodeAgentInputEvent> core);
 
-    Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
+    Behavior<ReportOutboxActor.Command> reports(Consumer<NodeAgentInputEvent> core);
 
     /**
      * Returns the behavior of the uplink actor, or null if the node leaves the choice of uplink to
      * the host's routes.
      */
-    @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core);
+    @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeAgentInputEvent> core);
 
     /** Returns the tracker that measures the time from a change to its application on the host. */
     ChangeLatencyTracker changes();
@@ -99,7 +99,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     void onOverlap(SortedMap<Cidr, Cidr> prefixes);
 
     /** Called with the current view and plan after every event that may have changed them. */
-    void onPlanned(View view, Plan plan);
+    void onPlanned(TrustedFabricView view, NodeNetworkPlan plan);
 
     /** Queues reports for the authority. Never blocks. */
     void report(List<Report> reports);
@@ -109,24 +109,24 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
      * assigned to the host, and then whenever the view (the trusted state from the records)
      * changes.
      */
-    void cluster(View view, ActorRef<Message> guardian);
+    void cluster(TrustedFabricView view, ActorRef<Message> guardian);
   }
 
   private final TimerScheduler<Message> timers;
-  private final NodeCore core;
+  private final NodeAgentStateMachine core;
   private final ChildActorFactory wiring;
   private final ActorRef<ReplicationActor.Command> replication;
-  private final ActorRef<NodeEffect.Reconcile> reconciler;
-  private final ActorRef<PathsActor.Command> paths;
-  private final ActorRef<HealthActor.Command> health;
-  private final ActorRef<ReportsActor.Command> reports;
+  private final ActorRef<NodeAgentEffect.Reconcile> reconciler;
+  private final ActorRef<PathControllerActor.Command> paths;
+  private final ActorRef<PeerHealthProbeActor.Command> health;
+  private final ActorRef<ReportOutboxActor.Command> reports;
   private @Nullable ActorRef<ServicesActor.Command> services;
   private @Nullable ActorRef<PolicyActor.Command> policies;
 
   private NodeGuardian(
       ActorContext<Message> context,
       TimerScheduler<Message> timers,
-      NodeCore core,
+      NodeAgentStateMachine core,
       ChildActorFactory wiring) {
     super(context);
     this.timers = timers;
@@ -134,7 +134,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     this.wiring = wiring;
     var blocking = DispatcherSelector.fromConfig("selvedge.blocking");
     var self = context.getSelf();
-    Consumer<NodeInput> event = input -> self.tell(new InputReceived(input));
+    Consumer<NodeAgentInputEvent> event = input -> self.tell(new InputReceived(input));
     // Spawned first, so that it reads the records while the other actors are created.
     replication = context.spawn(supervised(wiring.replication(event), self), "fabric", blocking);
     reconciler = context.spawn(supervised(wiring.reconciler(event), self), "machine", blocking);
@@ -147,10 +147,11 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
       var _ = context.spawn(supervised(uplinks, self), "uplinks", blocking);
     }
     timers.startTimerWithFixedDelay(
-        new InputReceived(new NodeInput.RepublishDue()), NodeCore.REPUBLISH_INTERVAL);
+        new InputReceived(new NodeAgentInputEvent.RepublishDue()),
+        NodeAgentStateMachine.REPUBLISH_INTERVAL);
   }
 
-  static Behavior<Message> create(NodeCore core, ChildActorFactory wiring) {
+  static Behavior<Message> create(NodeAgentStateMachine core, ChildActorFactory wiring) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new NodeGuardian(context, timers, core, wiring)));
   }
@@ -162,7 +163,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
   private static <T> Behavior<T> supervised(Behavior<T> behavior, ActorRef<Message> guardian) {
     Behavior<T> notifying =
         Behaviors.setup(_ -> {
-          guardian.tell(new InputReceived(new NodeInput.ComponentStarted()));
+          guardian.tell(new InputReceived(new NodeAgentInputEvent.ComponentStarted()));
           return behavior;
         });
     return Behaviors.supervise(notifying)
@@ -182,7 +183,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
   }
 
   private Behavior<Message> onInput(InputReceived event) {
-    if (policies != null && event.input() instanceof NodeInput.DriftSuspected) {
+    if (policies != null && event.input() instanceof NodeAgentInputEvent.DriftSuspected) {
       policies.tell(new PolicyActor.DriftSuspected());
     }
     var before = core.desiredPlan();
@@ -204,10 +205,10 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
    */
   @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
   // changes
-  private void trackLatency(InputReceived event, @Nullable Plan before) {
+  private void trackLatency(InputReceived event, @Nullable NodeNetworkPlan before) {
     switch (event.input()) {
-      case NodeInput.PlanApplied _ -> wiring.changes().passSucceeded(event.at());
-      case NodeInput.PlanPartlyApplied _, NodeInput.ReconcileFailed _ ->
+      case NodeAgentInputEvent.PlanApplied _ -> wiring.changes().passSucceeded(event.at());
+      case NodeAgentInputEvent.PlanPartlyApplied _, NodeAgentInputEvent.ReconcileFailed _ ->
           wiring.changes().passFailed();
       default -> {}
     }
@@ -221,56 +222,60 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     return this;
   }
 
-  private void perform(NodeEffect effect, long at) {
+  private void perform(NodeAgentEffect effect, long at) {
     switch (effect) {
-      case NodeEffect.Reconcile pass -> {
+      case NodeAgentEffect.Reconcile pass -> {
         wiring.changes().passStarted();
         reconciler.tell(pass);
       }
-      case NodeEffect.ScheduleResync(var pause) ->
-          timers.startSingleTimer("look", new InputReceived(new NodeInput.ResyncDue()), pause);
-      case NodeEffect.UpdatePaths(var plan) -> {
-        paths.tell(new PathsActor.PlanApplied(plan));
-        health.tell(new HealthActor.PlanApplied(plan));
+      case NodeAgentEffect.ScheduleResync(var pause) ->
+          timers.startSingleTimer(
+              "look", new InputReceived(new NodeAgentInputEvent.ResyncDue()), pause);
+      case NodeAgentEffect.UpdatePaths(var plan) -> {
+        paths.tell(new PathControllerActor.PlanApplied(plan));
+        health.tell(new PeerHealthProbeActor.PlanApplied(plan));
       }
-      case NodeEffect.UpdatePolicies update -> updatePolicies(update, at);
-      case NodeEffect.UpdateServices update -> services().tell(new ServicesActor.Update(update));
-      case NodeEffect.PublishLocalRecord(var payload) ->
+      case NodeAgentEffect.UpdatePolicies update -> updatePolicies(update, at);
+      case NodeAgentEffect.UpdateServices update ->
+          services().tell(new ServicesActor.Update(update));
+      case NodeAgentEffect.PublishLocalRecord(var payload) ->
           replication.tell(new ReplicationActor.PublishLocalRecord(payload));
-      case NodeEffect.PublishExports(var parts) ->
+      case NodeAgentEffect.PublishExports(var parts) ->
           replication.tell(new ReplicationActor.PublishExports(parts));
-      case NodeEffect.SetRemoteConnectors(var reachable) ->
+      case NodeAgentEffect.SetRemoteConnectors(var reachable) ->
           replication.tell(new ReplicationActor.UpdateRemoteConnectors(reachable));
-      case NodeEffect.SetPlanningFault(var cause) -> wiring.onPlanFailure(cause);
-      case NodeEffect.WarnAddressOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
-      case NodeEffect.SetPathMtu(var peer, var mtu) ->
-          paths.tell(new PathsActor.SetPathMtu(peer, mtu));
-      case NodeEffect.DeliverForwardingProbeResult(var connector, var answered) ->
-          paths.tell(new PathsActor.PodNetworkProbed(connector, answered));
-      case NodeEffect.RecheckPaths _ -> paths.tell(new PathsActor.RecheckRoutes());
-      case NodeEffect.RecheckPath(var peer) -> paths.tell(new PathsActor.ProbeDirectPath(peer));
-      case NodeEffect.AnnounceRelayFallback(var peer) ->
+      case NodeAgentEffect.SetPlanningFault(var cause) -> wiring.onPlanFailure(cause);
+      case NodeAgentEffect.WarnAddressOverlaps(var prefixes) -> wiring.onOverlap(prefixes);
+      case NodeAgentEffect.SetPathMtu(var peer, var mtu) ->
+          paths.tell(new PathControllerActor.SetPathMtu(peer, mtu));
+      case NodeAgentEffect.DeliverForwardingProbeResult(var connector, var answered) ->
+          paths.tell(new PathControllerActor.PodNetworkProbed(connector, answered));
+      case NodeAgentEffect.RecheckPaths _ -> paths.tell(new PathControllerActor.RecheckRoutes());
+      case NodeAgentEffect.RecheckPath(var peer) ->
+          paths.tell(new PathControllerActor.ProbeDirectPath(peer));
+      case NodeAgentEffect.AnnounceRelayFallback(var peer) ->
           replication.tell(new ReplicationActor.FellBackToRelay(peer));
-      case NodeEffect.BindFabricAddress(var address) -> {
+      case NodeAgentEffect.BindFabricAddress(var address) -> {
         replication.tell(new ReplicationActor.AddressAssigned(address));
-        reports.tell(new ReportsActor.AddressAssigned(address));
+        reports.tell(new ReportOutboxActor.AddressAssigned(address));
       }
-      case NodeEffect.SetReachablePeers(var peers) -> {
+      case NodeAgentEffect.SetReachablePeers(var peers) -> {
         replication.tell(new ReplicationActor.UpdateReachablePeers(peers));
-        reports.tell(new ReportsActor.UpdateReachablePeers(peers));
+        reports.tell(new ReportOutboxActor.UpdateReachablePeers(peers));
       }
-      case NodeEffect.SetObservedEndpoints(var peers) ->
+      case NodeAgentEffect.SetObservedEndpoints(var peers) ->
           replication.tell(new ReplicationActor.EndpointsObserved(peers));
-      case NodeEffect.PublishAuthorityRecords(var records) ->
+      case NodeAgentEffect.PublishAuthorityRecords(var records) ->
           replication.tell(new ReplicationActor.PublishAuthorityRecords(records));
-      case NodeEffect.UpdateReportingView(var view) ->
-          reports.tell(new ReportsActor.UpdateView(view));
-      case NodeEffect.EnqueueReports(var update) -> wiring.report(update);
-      case NodeEffect.JoinAkkaCluster(var view) -> wiring.cluster(view, getContext().getSelf());
+      case NodeAgentEffect.UpdateReportingView(var view) ->
+          reports.tell(new ReportOutboxActor.UpdateView(view));
+      case NodeAgentEffect.EnqueueReports(var update) -> wiring.report(update);
+      case NodeAgentEffect.JoinAkkaCluster(var view) ->
+          wiring.cluster(view, getContext().getSelf());
     }
   }
 
-  private void updatePolicies(NodeEffect.UpdatePolicies update, long at) {
+  private void updatePolicies(NodeAgentEffect.UpdatePolicies update, long at) {
     if (policies == null) {
       policies = spawnLater(wiring::policies, "policies");
     }
@@ -278,7 +283,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
   }
 
   private <T> ActorRef<T> spawnLater(
-      Function<Consumer<NodeInput>, Behavior<T>> behavior, String name) {
+      Function<Consumer<NodeAgentInputEvent>, Behavior<T>> behavior, String name) {
     var self = getContext().getSelf();
     return getContext()
         .spawn(

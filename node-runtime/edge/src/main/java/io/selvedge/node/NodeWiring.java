@@ -8,57 +8,57 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.KernelMonitor;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
+import io.selvedge.driver.ip.NetlinkChangeMonitor;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.ip.TunnelRouteDriver;
+import io.selvedge.driver.nft.BootFirewallDriver;
 import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
-import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
+import io.selvedge.driver.nft.NftQuotaTrafficDetector;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelRateLimiter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.cluster.PeerRecoveryListener;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.dns.DnsController;
-import io.selvedge.node.health.HealthActor;
 import io.selvedge.node.health.HostChecks;
+import io.selvedge.node.health.PeerHealthProbeActor;
 import io.selvedge.node.health.RelayDropTracer;
 import io.selvedge.node.paths.HostNatTraversal;
 import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IcmpProber.Purpose;
-import io.selvedge.node.paths.PathController;
-import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.paths.PathControllerActor;
 import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRateController;
+import io.selvedge.node.paths.TunnelPathController;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.policy.PolicyActor;
-import io.selvedge.node.reconcile.ReconcileActor;
-import io.selvedge.node.reconcile.ReconcileStage;
-import io.selvedge.node.reconcile.Reconciler;
+import io.selvedge.node.reconcile.HostNetworkReconciler;
+import io.selvedge.node.reconcile.HostReconcileActor;
+import io.selvedge.node.reconcile.HostReconcileStage;
 import io.selvedge.node.replication.ReplicationActor;
-import io.selvedge.node.report.ReportsActor;
-import io.selvedge.node.services.PodWatch;
+import io.selvedge.node.report.ReportOutboxActor;
+import io.selvedge.node.services.LocalPodWatcher;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ChangeLatencyTracker;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PlanningFaultReporter;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -76,33 +76,33 @@ import org.jspecify.annotations.Nullable;
 record NodeWiring(
     NodeSettings settings,
     NodeIdentity identity,
-    StatusRegistry statusRegistry,
+    NodeStatusRegistry statusRegistry,
     DriverOperationCounter ledger,
-    ReportWiring reporting,
+    AuditReportWiring reporting,
     AkkaClusterStarter cluster,
     IkeDaemons daemons,
     @Nullable UplinkController uplinks,
-    KernelMonitor kernel,
+    NetlinkChangeMonitor kernel,
     FirewallDropLog firewallDrops,
     DnsController dns,
     ProbeCounts probes,
     ProbeRateController probeRate,
     PodTrafficIdleTracker activity,
-    PodWatch pods)
+    LocalPodWatcher pods)
     implements NodeGuardian.ChildActorFactory {
   @Override
-  public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
+  public Behavior<ReplicationActor.Command> replication(Consumer<NodeAgentInputEvent> core) {
     return ReplicationActor.create(
         settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
   }
 
   @Override
-  public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
+  public Behavior<NodeAgentEffect.Reconcile> reconciler(Consumer<NodeAgentInputEvent> core) {
     var commands = new CommandRunner(List.of());
     var forwarders = settings.hostConfig(identity.grant().roles()).forwardingDevices();
     forwarders.addAll(daemons.workerDevices());
     var ip =
-        new IpDriver(
+        new IpCommandDriver(
             commands,
             HostNetworkSettings.sysctls(),
             forwarders,
@@ -116,25 +116,25 @@ record NodeWiring(
             settings.services().cniBinDir(),
             settings.services().cniPluginSource(),
             () -> PolicyWiring.awaitDecision(statusRegistry));
-    var stages = new ArrayList<ReconcileStage<?>>();
-    stages.add(ReconcileStage.protective("routes", ip, Plan::ip));
-    stages.add(ReconcileStage.protective("filter", nft, Plan::filter));
-    var bootFilter = new BootFilterDriver(settings.dataDir());
-    stages.add(ReconcileStage.dependent("boot-filter", bootFilter, bootFilter::desired));
-    stages.add(ReconcileStage.dependent("cni", cni, Plan::cni));
+    var stages = new ArrayList<HostReconcileStage<?>>();
+    stages.add(HostReconcileStage.protective("routes", ip, NodeNetworkPlan::ip));
+    stages.add(HostReconcileStage.protective("filter", nft, NodeNetworkPlan::filter));
+    var bootFilter = new BootFirewallDriver(settings.dataDir());
+    stages.add(HostReconcileStage.dependent("boot-filter", bootFilter, bootFilter::desired));
+    stages.add(HostReconcileStage.dependent("cni", cni, NodeNetworkPlan::cni));
     stages.add(
-        ReconcileStage.dependent(
+        HostReconcileStage.dependent(
             "hosts", new HostNatRulesDriver(commands), NodeAddressNatRules::of));
-    Runnable suspectDrift = () -> core.accept(new NodeInput.DriftSuspected());
+    Runnable suspectDrift = () -> core.accept(new NodeAgentInputEvent.DriftSuspected());
     kernel.onChange(suspectDrift);
     kernel.onForeignRule(probeRate::startFastMode);
     stages.addAll(daemons.workerStages(suspectDrift));
     var relay = daemons.relayBackend();
-    stages.add(ReconcileStage.dependent("ipsec", relay, Plan::relay));
+    stages.add(HostReconcileStage.dependent("ipsec", relay, NodeNetworkPlan::relay));
     relay.onReconnect(suspectDrift);
     stages.addAll(daemons.onDemandStages(suspectDrift));
-    return ReconcileActor.create(
-        new Reconciler(
+    return HostReconcileActor.create(
+        new HostNetworkReconciler(
             stages,
             ledger,
             statusRegistry.problems(),
@@ -145,13 +145,13 @@ record NodeWiring(
   }
 
   @Override
-  public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
-    return PathsActor.create(
-        new PathController.Dependencies(
+  public Behavior<PathControllerActor.Command> paths(Consumer<NodeAgentInputEvent> core) {
+    return PathControllerActor.create(
+        new TunnelPathController.Dependencies(
             daemons.relayBackend(),
             daemons.directBackend(),
             daemons.endToEndBackend(),
-            new PathRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
+            new TunnelRouteDriver(new CommandRunner(List.of()), kernel::routingRevision),
             ledger,
             statusRegistry.flightRecorder(),
             identity.grant().isConnector() ? core.andThen(policer()) : core,
@@ -169,11 +169,11 @@ record NodeWiring(
             activity,
             InstantSource.system()),
         statusRegistry,
-        Node.PRESSURE::isHigh,
+        NodeAgent.PRESSURE::isHigh,
         MonotonicClock::nowMillis);
   }
 
-  private PathController.ProberFactory probers(Purpose use, ProbeRateController rate) {
+  private TunnelPathController.ProberFactory probers(Purpose use, ProbeRateController rate) {
     return (source, tos, listener) ->
         new IcmpProber(
             new SocketPinger(new CommandRunner(List.of())),
@@ -185,15 +185,16 @@ record NodeWiring(
   }
 
   @Override
-  public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
+  public Behavior<PeerHealthProbeActor.Command> health(Consumer<NodeAgentInputEvent> core) {
     var host = new CommandRunner(List.of());
     if (identity.grant().isConnector()) {
-      armAlarm(NftQuotaTrafficAlarm.UNRELAYED, new RelayDropTracer(host, firewallDrops));
+      armAlarm(NftQuotaTrafficDetector.UNRELAYED, new RelayDropTracer(host, firewallDrops));
     } else if (identity.grant().isEdge()) {
-      activity.monitoredIf(armAlarm(NftQuotaTrafficAlarm.TRAFFIC, activity::record)::isInstalled);
+      activity.monitoredIf(
+          armAlarm(NftQuotaTrafficDetector.TRAFFIC, activity::record)::isInstalled);
     }
-    return HealthActor.create(
-        new HealthActor.Dependencies(
+    return PeerHealthProbeActor.create(
+        new PeerHealthProbeActor.Dependencies(
             host,
             new ProbePodNamespace(host, settings.probeNamespace()).inside(),
             (where, source, near, listener) ->
@@ -206,9 +207,9 @@ record NodeWiring(
                     near ? new ProbeRateController(MonotonicClock::nowMillis) : probeRate),
             UdpIkeProber::new,
             kernel::onForeignRule,
-            listener -> armAlarm(NftQuotaTrafficAlarm.UNANSWERED, listener),
+            listener -> armAlarm(NftQuotaTrafficDetector.UNANSWERED, listener),
             probeRate::startFastMode,
-            Node.PRESSURE::isHigh,
+            NodeAgent.PRESSURE::isHigh,
             activity::isIdle,
             hostChecks(host),
             core.andThen(new PeerRecoveryListener(cluster::reconnect)),
@@ -250,7 +251,8 @@ record NodeWiring(
             statusRegistry));
   }
 
-  private NftQuotaTrafficAlarm.ArmedAlarm armAlarm(NftQuotaTrafficAlarm alarm, Runnable listener) {
+  private NftQuotaTrafficDetector.ArmedAlarm armAlarm(
+      NftQuotaTrafficDetector alarm, Runnable listener) {
     var armed =
         alarm.arm(new CommandRunner(List.of()), () -> statusRegistry.host().plan(), listener);
     kernel.onQuotaDepleted(NftTableName.MONITOR.shortName(), alarm.quota(), armed::fire);
@@ -260,30 +262,30 @@ record NodeWiring(
   }
 
   @Override
-  public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+  public Behavior<ServicesActor.Command> services(Consumer<NodeAgentInputEvent> core) {
     return ServicesWiring.of(settings, kernel, ledger, statusRegistry, core, dns, pods);
   }
 
   @Override
-  public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+  public Behavior<PolicyActor.Command> policies(Consumer<NodeAgentInputEvent> core) {
     return PolicyActor.create(
         new PolicyActor.Dependencies(
             new PolicyWiring(settings, kernel), pods, ledger, statusRegistry, core));
   }
 
-  private Consumer<NodeInput> policer() {
+  private Consumer<NodeAgentInputEvent> policer() {
     var policer = new TunnelRateLimiter(new CommandRunner(List.of()));
     return input -> {
-      if (input instanceof NodeInput.PathsObserved(var plan, var observed, _)) {
+      if (input instanceof NodeAgentInputEvent.PathsObserved(var plan, var observed, _)) {
         statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);
         policer.check(() -> observed.relayChildren(plan), MonotonicClock.nowMillis());
-        statusRegistry.publish(new StatusRegistry.ThrottledPeers(policer.throttledNodes()));
+        statusRegistry.publish(new NodeStatusRegistry.ThrottledPeers(policer.throttledNodes()));
       }
     };
   }
 
   @Override
-  public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
+  public Behavior<ReportOutboxActor.Command> reports(Consumer<NodeAgentInputEvent> core) {
     return reporting.behavior(
         settings,
         identity,
@@ -294,7 +296,7 @@ record NodeWiring(
   }
 
   @Override
-  public @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
+  public @Nullable Behavior<UplinksActor.Tick> uplinks(Consumer<NodeAgentInputEvent> core) {
     return uplinks == null ? null : UplinksActor.create(uplinks, core);
   }
 
@@ -318,9 +320,9 @@ record NodeWiring(
   }
 
   @Override
-  public void onPlanned(View view, Plan plan) {
+  public void onPlanned(TrustedFabricView view, NodeNetworkPlan plan) {
     faults().checkAddress(view, plan);
-    statusRegistry.publish(new StatusRegistry.ViewAndPlan(view, plan));
+    statusRegistry.publish(new NodeStatusRegistry.ViewAndPlan(view, plan));
   }
 
   @Override
@@ -329,7 +331,7 @@ record NodeWiring(
   }
 
   @Override
-  public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {
+  public void cluster(TrustedFabricView view, ActorRef<NodeGuardian.Message> guardian) {
     cluster.update(view, guardian);
   }
 }

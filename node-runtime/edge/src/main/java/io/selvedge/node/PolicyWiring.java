@@ -2,29 +2,31 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.driver.BridgePortPodResolver;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.PodAttachmentSource;
-import io.selvedge.driver.PolicyTable;
-import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.NetworkPolicyRuleTable;
+import io.selvedge.driver.ip.NetlinkChangeMonitor;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
-import io.selvedge.driver.pods.HostPodAttachmentSource;
+import io.selvedge.driver.pods.HostBridgePortPodResolver;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState;
-import io.selvedge.node.status.StatusRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /** Provides the host's drivers for network policies. */
-record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements PolicyActor.HostAccess {
+record PolicyWiring(NodeSettings settings, NetlinkChangeMonitor kernel)
+    implements PolicyActor.HostAccess {
   private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(5);
   private static final Duration DECISION_POLL_INTERVAL = Duration.ofMillis(10);
 
   @Override
-  public PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException {
+  public NetworkPolicyRuleTable openTable(Runnable touched, Runnable portsChanged)
+      throws IOException {
     var table = new NftPolicyTable(CommandRunner.HOST, settings.dataDir());
     kernel.onTableChange(NftTableName.POLICY.shortName(), table.monitor(touched));
     // The probe pod is attached whenever the bridge is created, and a new bridge needs its
@@ -39,8 +41,8 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
   }
 
   @Override
-  public PodAttachmentSource openAttachments() throws IOException {
-    return new HostPodAttachmentSource(
+  public BridgePortPodResolver openAttachments() throws IOException {
+    return new HostBridgePortPodResolver(
         CommandRunner.HOST,
         settings.cniIpamDir(),
         settings.services().cniResults(),
@@ -54,7 +56,7 @@ record PolicyWiring(NodeSettings settings, KernelMonitor kernel) implements Poli
    * @throws IOException if the controller has failed or has not decided in time
    */
   @SuppressWarnings("ReferenceEquality") // every published state is a new instance
-  static void awaitDecision(StatusRegistry status) throws IOException {
+  static void awaitDecision(NodeStatusRegistry status) throws IOException {
     long deadline = System.nanoTime() + DECISION_TIMEOUT.toNanos();
     for (var state = status.policyState(); true; state = status.policyState()) {
       if (state.mode() == PolicyEnforcementState.Mode.FAILED || System.nanoTime() - deadline > 0) {

@@ -5,11 +5,11 @@ package io.selvedge.node;
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.Revocation;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.MalformedRecordException;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param publish stores a record and passes it to gossip; must not block
  */
 public record RevocationReceiver(
-    String self, Supplier<@Nullable View> view, Consumer<SignedRecord> publish) {
+    String self, Supplier<@Nullable TrustedFabricView> view, Consumer<SignedRecord> publish) {
   static final String PREFIX = "revoke ";
 
   /** Returns the request line that delivers a revocation. */
@@ -47,7 +47,7 @@ public record RevocationReceiver(
     }
     if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
         || owner == null
-        || !record.scope().equals(new Scope.Fabric())
+        || !record.scope().equals(new ReplicationScope.Fabric())
         || !current.trust().isActiveAuthority(record.writer())
         || !new RecordVerifier().test(record)) {
       return problem(

@@ -4,17 +4,17 @@ package io.selvedge.node;
 
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ip.KernelMonitor;
+import io.selvedge.driver.ip.NetlinkChangeMonitor;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.service.NftServiceTable;
-import io.selvedge.driver.pods.HostPodSource;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.driver.pods.HostRunningPodLister;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.dns.DnsController;
-import io.selvedge.node.services.PodWatch;
+import io.selvedge.node.services.LocalPodWatcher;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
 import java.util.function.Consumer;
 
@@ -26,22 +26,23 @@ final class ServicesWiring {
   private ServicesWiring() {}
 
   /** Returns the watch of the running pods, which Services and network policies share. */
-  static PodWatch podWatch(NodeSettings settings) {
+  static LocalPodWatcher podWatch(NodeSettings settings) {
     var services = settings.services();
     var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
-    return new PodWatch(
-        new HostPodSource(leases, services.runtimes(), services.kubelets(), services.cniResults()),
+    return new LocalPodWatcher(
+        new HostRunningPodLister(
+            leases, services.runtimes(), services.kubelets(), services.cniResults()),
         leases);
   }
 
   static Behavior<ServicesActor.Command> of(
       NodeSettings settings,
-      KernelMonitor kernel,
+      NetlinkChangeMonitor kernel,
       DriverOperationCounter ledger,
-      StatusRegistry statusRegistry,
-      Consumer<NodeInput> core,
+      NodeStatusRegistry statusRegistry,
+      Consumer<NodeAgentInputEvent> core,
       DnsController dns,
-      PodWatch pods) {
+      LocalPodWatcher pods) {
     var serviceSettings = settings.services();
     return ServicesActor.create(
         new ServicesActor.Dependencies(

@@ -3,7 +3,7 @@
 /**
  * The node agent's top level. It wires together the configuration, the identity, the agent's
  * actors, the drivers and the Akka cluster, and answers diagnostic queries. {@link
- * io.selvedge.node.Node} is the entry point.
+ * io.selvedge.node.NodeAgent} is the entry point.
  */
 @NullMarked
 package io.selvedge.node;

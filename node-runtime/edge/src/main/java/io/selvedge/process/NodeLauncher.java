@@ -3,7 +3,7 @@
 package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public record NodeLauncher(Path dist) {
    * a larger heap.
    */
   public List<String> command(NodeIdentity node, Path config) throws IOException {
-    boolean cloud = node.grant().roles().contains(Role.CLOUD);
+    boolean cloud = node.grant().roles().contains(NodeRole.CLOUD);
     var command = new ArrayList<String>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.add("@" + file("node.jvmoptions"));

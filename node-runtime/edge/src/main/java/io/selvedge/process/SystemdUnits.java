@@ -4,7 +4,7 @@ package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.file.Resources;
+import io.selvedge.file.ClasspathResources;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -136,6 +136,6 @@ public record SystemdUnits(Path root) {
 
   /** Returns the template of a unit, which the build copies from {@code deploy/units}. */
   private static String template(String unit) {
-    return Resources.text(SystemdUnits.class, unit);
+    return ClasspathResources.text(SystemdUnits.class, unit);
   }
 }

@@ -24,14 +24,16 @@ class LogLineLayoutTest {
     var event = event(Level.INFO, null);
     event.setKeyValuePairs(List.of(new KeyValuePair("driver", "ip"), new KeyValuePair("n", 2)));
     assertThat(line.doLayout(event))
-        .matches(TIMESTAMP + "INFO  i\\.s\\.n\\.r\\.Reconciler brought 3 driver=\"ip\" n=\"2\"\n");
+        .matches(
+            TIMESTAMP
+                + "INFO  i\\.s\\.n\\.r\\.HostNetworkReconciler brought 3 driver=\"ip\" n=\"2\"\n");
   }
 
   @Test
   void includesStackTraceAndCause() {
     var thrown = new IllegalStateException("not now", new IOException("disk full"));
     assertThat(line.doLayout(event(Level.ERROR, thrown)))
-        .matches("(?s)" + TIMESTAMP + "ERROR i\\.s\\.n\\.r\\.Reconciler brought 3\n.*")
+        .matches("(?s)" + TIMESTAMP + "ERROR i\\.s\\.n\\.r\\.HostNetworkReconciler brought 3\n.*")
         .contains(
             "\njava.lang.IllegalStateException: not now\n\tat io.selvedge.logging.LogLineLayout")
         .contains("\nCaused by: java.io.IOException: disk full\n")
@@ -39,7 +41,7 @@ class LogLineLayoutTest {
   }
 
   private static LoggingEvent event(Level level, @Nullable Throwable thrown) {
-    var logger = new LoggerContext().getLogger("io.selvedge.node.reconcile.Reconciler");
+    var logger = new LoggerContext().getLogger("io.selvedge.node.reconcile.HostNetworkReconciler");
     return new LoggingEvent("", logger, level, "brought {}", thrown, new Object[] {3});
   }
 }

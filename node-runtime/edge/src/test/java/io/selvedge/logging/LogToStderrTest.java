@@ -14,7 +14,7 @@ class LogToStderrTest {
     context.setMDCAdapter(new LogbackMDCAdapter());
     int start = LogToStderr.recentLines().length();
     LogToStderr.configure(context, level);
-    context.getLogger("io.selvedge.node.Node").info("own progress");
+    context.getLogger("io.selvedge.node.NodeAgent").info("own progress");
     context.getLogger("akka.cluster.Cluster").info("manual cluster join required");
     context.getLogger("akka.cluster.Cluster").warn("Marking node as UNREACHABLE");
     context.getLogger("akka.stream.Materializer").warn("cause: {}", "StreamTcpException");

@@ -11,7 +11,7 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.ratelimit.TokenBucketRate;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.service.ExportLimitCheck;
+import io.selvedge.replication.service.ServiceExportLimitCheck;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,7 +73,7 @@ class LimitsPageTest {
         .containsEntry("Cluster profile", numbers(RecordQuota.PROFILES))
         .containsEntry("Own exports", numbers(RecordQuota.OWN_EXPORTS))
         .containsEntry("Remote exports", numbers(RecordQuota.remoteExports(1)))
-        .containsEntry("Imported backends", List.of((long) ExportLimitCheck.MAX_BACKENDS))
+        .containsEntry("Imported backends", List.of((long) ServiceExportLimitCheck.MAX_BACKENDS))
         .containsEntry("Admitted pod CIDRs", List.of((long) ClusterSetAdmission.MAX_POD_CIDRS))
         .containsEntry("Blocked CIDRs", List.of((long) ClusterSetAdmission.MAX_BLOCKED_CIDRS))
         .containsEntry("Processed admissions", List.of((long) ClusterSetAdmission.MAX_CLUSTERS))

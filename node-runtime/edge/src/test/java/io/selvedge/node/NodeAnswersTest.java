@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.ip.PodPinger;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.ipsec.ActiveEspBackend;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.metrics.MetricsServer;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +49,7 @@ class NodeAnswersTest {
   private String answer(String line) throws IOException {
     var file = directory.resolve("node.conf");
     Files.writeString(file, "selvedge.node { name = node1, data-dir = /d, enrollment = /e }");
-    var statusRegistry = new StatusRegistry();
+    var statusRegistry = new NodeStatusRegistry();
     var status =
         new NodeStatusBuilder(
             "node1",
@@ -57,7 +57,7 @@ class NodeAnswersTest {
             new DriverOperationCounter(),
             () -> Duration.ZERO,
             () -> null,
-            () -> new EspSelection(EspBackend.AUTO, null),
+            () -> new ActiveEspBackend(EspBackend.AUTO, null),
             Map::of);
     var http =
         new MetricsServer(
@@ -71,7 +71,7 @@ class NodeAnswersTest {
             statusRegistry,
             () -> false,
             new PodPinger(commands, new ProbePodNamespace(commands, "none")))) {
-      return Node.answer(line, status, http, cluster);
+      return NodeAgent.answer(line, status, http, cluster);
     }
   }
 }

@@ -15,24 +15,24 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
-import io.selvedge.node.core.NodeCore;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeEffect.ReconcileKind;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.health.HealthActor;
-import io.selvedge.node.paths.PathsActor;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.core.NodeAgentStateMachine;
+import io.selvedge.node.health.PeerHealthProbeActor;
+import io.selvedge.node.paths.PathControllerActor;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.replication.ReplicationActor;
-import io.selvedge.node.report.ReportsActor;
+import io.selvedge.node.report.ReportOutboxActor;
 import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeLatencyTracker;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.IncrementalPlanner;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.policy.TrustedPolicies;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -52,13 +52,13 @@ class NodeGuardianTest {
   private final ActorTestKit kit = ActorTestKit.create(ManualTime.config());
   private final ManualTime time = ManualTime.get(kit.system());
   private final TestProbe<ReplicationActor.Command> fabric = kit.createTestProbe();
-  private final TestProbe<NodeEffect.Reconcile> machine = kit.createTestProbe();
-  private final TestProbe<PathsActor.Command> paths = kit.createTestProbe();
-  private final TestProbe<HealthActor.Command> health = kit.createTestProbe();
-  private final TestProbe<ReportsActor.Command> reports = kit.createTestProbe();
+  private final TestProbe<NodeAgentEffect.Reconcile> machine = kit.createTestProbe();
+  private final TestProbe<PathControllerActor.Command> paths = kit.createTestProbe();
+  private final TestProbe<PeerHealthProbeActor.Command> health = kit.createTestProbe();
+  private final TestProbe<ReportOutboxActor.Command> reports = kit.createTestProbe();
   private final AtomicBoolean pathsFail = new AtomicBoolean();
   private final List<Report> reported = new CopyOnWriteArrayList<>();
-  private final AtomicReference<StatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
+  private final AtomicReference<NodeStatusRegistry.ViewAndPlan> decided = new AtomicReference<>();
   private final TestProbe<PolicyActor.Command> policies = kit.createTestProbe();
   private final ChangeLatencyTracker changes = new ChangeLatencyTracker(() -> false);
   private final SmallFabric smallFabric = new SmallFabric("127.0.85.0/24", 2);
@@ -71,24 +71,25 @@ class NodeGuardianTest {
   @Test
   void viewTriggersPlanAndAppliedPlanReachesOtherActors() {
     var guardian = spawn();
-    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ViewUpdated(smallFabric.view())));
     var plan = machine.receiveMessage().plan();
-    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-    expect(paths, new PathsActor.PlanApplied(plan));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.PlanApplied(plan)));
+    expect(paths, new PathControllerActor.PlanApplied(plan));
     expect(fabric, new ReplicationActor.AddressAssigned(smallFabric.address(1)));
-    expect(reports, new ReportsActor.UpdateView(smallFabric.view()));
-    expect(reports, new ReportsActor.AddressAssigned(smallFabric.address(1)));
+    expect(reports, new ReportOutboxActor.UpdateView(smallFabric.view()));
+    expect(reports, new ReportOutboxActor.AddressAssigned(smallFabric.address(1)));
     await()
         .untilAsserted(() ->
-            assertThat(decided).hasValue(new StatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
+            assertThat(decided)
+                .hasValue(new NodeStatusRegistry.ViewAndPlan(smallFabric.view(), plan)));
     assertThat(reported).hasAtLeastOneElementOfType(Report.PlanChanged.class);
   }
 
   @Test
   void policyActorStartsBeforePlanIsApplied() {
     var guardian = spawn();
-    guardian.tell(inputMessage(new NodeInput.PoliciesUpdated(TrustedPolicies.NONE)));
-    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.PoliciesUpdated(TrustedPolicies.NONE)));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ViewUpdated(smallFabric.view())));
     var plan = machine.receiveMessage().plan();
     assertThat(policies.expectMessageClass(PolicyActor.Update.class).update().plan())
         .isSameAs(plan);
@@ -97,14 +98,14 @@ class NodeGuardianTest {
   @Test
   void resendsPlanToRestartedActor() {
     var guardian = spawn();
-    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ViewUpdated(smallFabric.view())));
     var plan = machine.receiveMessage().plan();
     pathsFail.set(true);
-    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.PlanApplied(plan)));
     await()
         .untilAsserted(() -> {
           time.timePasses(Duration.ofSeconds(1)); // let the restart backoff elapse
-          paths.expectMessage(SHORT_WAIT, new PathsActor.PlanApplied(plan));
+          paths.expectMessage(SHORT_WAIT, new PathControllerActor.PlanApplied(plan));
         });
     assertThat(pathsFail).isFalse();
   }
@@ -112,19 +113,19 @@ class NodeGuardianTest {
   @Test
   void resyncsHostAfterInterval() {
     var guardian = spawn();
-    guardian.tell(inputMessage(new NodeInput.ViewUpdated(smallFabric.view())));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ViewUpdated(smallFabric.view())));
     var plan = machine.receiveMessage().plan();
-    guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
-    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
-    machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.CHANGE));
-    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-    paths.expectMessage(new PathsActor.RecheckRoutes());
-    paths.expectMessage(new PathsActor.PlanApplied(plan));
-    health.expectMessage(new HealthActor.PlanApplied(plan));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ReconcileFailed()));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.DriftSuspected()));
+    machine.expectMessage(new NodeAgentEffect.Reconcile(plan, ReconcileKind.CHANGE));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.PlanApplied(plan)));
+    paths.expectMessage(new PathControllerActor.RecheckRoutes());
+    paths.expectMessage(new PathControllerActor.PlanApplied(plan));
+    health.expectMessage(new PeerHealthProbeActor.PlanApplied(plan));
     time.timePasses(INTERVAL.minusMillis(1));
     machine.expectNoMessage(SHORT_WAIT);
     time.timePasses(Duration.ofMillis(1));
-    machine.expectMessage(new NodeEffect.Reconcile(plan, ReconcileKind.DRIFT));
+    machine.expectMessage(new NodeAgentEffect.Reconcile(plan, ReconcileKind.DRIFT));
   }
 
   /**
@@ -135,17 +136,18 @@ class NodeGuardianTest {
     var guardian = spawn();
     long receivedAt = System.nanoTime();
     guardian.tell(
-        new NodeGuardian.InputReceived(new NodeInput.ViewUpdated(smallFabric.view()), receivedAt));
+        new NodeGuardian.InputReceived(
+            new NodeAgentInputEvent.ViewUpdated(smallFabric.view()), receivedAt));
     var plan = machine.receiveMessage().plan();
-    guardian.tell(inputMessage(new NodeInput.ReconcileFailed()));
-    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ReconcileFailed()));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.DriftSuspected()));
     machine.receiveMessage();
-    var applied = new NodeInput.PlanApplied(plan);
+    var applied = new NodeAgentInputEvent.PlanApplied(plan);
     guardian.tell(new NodeGuardian.InputReceived(applied, receivedAt + 2_000_000_000));
-    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.DriftSuspected()));
     machine.receiveMessage();
-    guardian.tell(inputMessage(new NodeInput.PlanApplied(plan)));
-    guardian.tell(inputMessage(new NodeInput.DriftSuspected()));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.PlanApplied(plan)));
+    guardian.tell(inputMessage(new NodeAgentInputEvent.DriftSuspected()));
     machine.receiveMessage();
     assertThat(changes.toKernel().cumulativeCounts()).endsWith(1);
     assertThat(changes.toKernel().sumSeconds()).isEqualTo(2);
@@ -154,23 +156,24 @@ class NodeGuardianTest {
   @Test
   void republishesAuthorityRecordsPeriodically() {
     var guardian = spawn();
-    guardian.tell(inputMessage(new NodeInput.AuthorityRecordsPublished(smallFabric.records())));
+    guardian.tell(
+        inputMessage(new NodeAgentInputEvent.AuthorityRecordsPublished(smallFabric.records())));
     fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
-    time.timePasses(NodeCore.REPUBLISH_INTERVAL);
+    time.timePasses(NodeAgentStateMachine.REPUBLISH_INTERVAL);
     fabric.expectMessage(new ReplicationActor.PublishAuthorityRecords(smallFabric.records()));
   }
 
   @Test
   void doesNotReconcileWhenViewHasNoSettings() {
     var guardian = spawn();
-    var emptyView = View.of(List.of(), smallFabric.signer(0).key());
-    guardian.tell(inputMessage(new NodeInput.ViewUpdated(emptyView)));
+    var emptyView = TrustedFabricView.of(List.of(), smallFabric.signer(0).key());
+    guardian.tell(inputMessage(new NodeAgentInputEvent.ViewUpdated(emptyView)));
     machine.expectNoMessage(SHORT_WAIT);
   }
 
   private ActorRef<NodeGuardian.Message> spawn() {
     var core =
-        new NodeCore(
+        new NodeAgentStateMachine(
             new IncrementalPlanner(SmallFabric.subject(1), SmallFabric.DEFAULTS)::next,
             INTERVAL,
             Backoff.between(Duration.ofSeconds(1), INTERVAL));
@@ -190,24 +193,24 @@ class NodeGuardianTest {
                 : FishingOutcomes.continueAndIgnore());
   }
 
-  private static NodeGuardian.Message inputMessage(NodeInput input) {
+  private static NodeGuardian.Message inputMessage(NodeAgentInputEvent input) {
     return new NodeGuardian.InputReceived(input);
   }
 
   /** Replaces the guardian's child actors with test probes. */
   private final class ProbeChildren implements NodeGuardian.ChildActorFactory {
     @Override
-    public Behavior<ReplicationActor.Command> replication(Consumer<NodeInput> core) {
+    public Behavior<ReplicationActor.Command> replication(Consumer<NodeAgentInputEvent> core) {
       return forward(fabric);
     }
 
     @Override
-    public Behavior<NodeEffect.Reconcile> reconciler(Consumer<NodeInput> core) {
+    public Behavior<NodeAgentEffect.Reconcile> reconciler(Consumer<NodeAgentInputEvent> core) {
       return forward(machine);
     }
 
     @Override
-    public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
+    public Behavior<PathControllerActor.Command> paths(Consumer<NodeAgentInputEvent> core) {
       return Behaviors.receiveMessage(message -> {
         if (pathsFail.getAndSet(false)) {
           throw new AssertionError("injected Error, which is not an Exception");
@@ -218,27 +221,27 @@ class NodeGuardianTest {
     }
 
     @Override
-    public Behavior<HealthActor.Command> health(Consumer<NodeInput> core) {
+    public Behavior<PeerHealthProbeActor.Command> health(Consumer<NodeAgentInputEvent> core) {
       return forward(health);
     }
 
     @Override
-    public Behavior<ServicesActor.Command> services(Consumer<NodeInput> core) {
+    public Behavior<ServicesActor.Command> services(Consumer<NodeAgentInputEvent> core) {
       return Behaviors.ignore();
     }
 
     @Override
-    public Behavior<PolicyActor.Command> policies(Consumer<NodeInput> core) {
+    public Behavior<PolicyActor.Command> policies(Consumer<NodeAgentInputEvent> core) {
       return forward(policies);
     }
 
     @Override
-    public Behavior<UplinksActor.Tick> uplinks(Consumer<NodeInput> core) {
+    public Behavior<UplinksActor.Tick> uplinks(Consumer<NodeAgentInputEvent> core) {
       return Behaviors.ignore();
     }
 
     @Override
-    public Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core) {
+    public Behavior<ReportOutboxActor.Command> reports(Consumer<NodeAgentInputEvent> core) {
       return forward(reports);
     }
 
@@ -254,8 +257,8 @@ class NodeGuardianTest {
     public void onOverlap(SortedMap<Cidr, Cidr> prefixes) {}
 
     @Override
-    public void onPlanned(View view, Plan plan) {
-      decided.set(new StatusRegistry.ViewAndPlan(view, plan));
+    public void onPlanned(TrustedFabricView view, NodeNetworkPlan plan) {
+      decided.set(new NodeStatusRegistry.ViewAndPlan(view, plan));
     }
 
     @Override
@@ -264,7 +267,7 @@ class NodeGuardianTest {
     }
 
     @Override
-    public void cluster(View view, ActorRef<NodeGuardian.Message> guardian) {}
+    public void cluster(TrustedFabricView view, ActorRef<NodeGuardian.Message> guardian) {}
   }
 
   private static <T> Behavior<T> forward(TestProbe<T> probe) {

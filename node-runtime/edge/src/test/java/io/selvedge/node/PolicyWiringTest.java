@@ -5,9 +5,9 @@ package io.selvedge.node;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.PolicyEnforcementState.Mode;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.replication.policy.TrustedPolicies;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the check that precedes the first conflist of a node. */
 class PolicyWiringTest {
-  private final StatusRegistry status = new StatusRegistry();
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
 
   @Test
   void podsCannotStartUntilThePortsAreClosed() {

@@ -8,13 +8,13 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.testing.TestKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +25,8 @@ class RevocationReceiverTest {
   private final RecordSigner unknown = TestKeys.signer(2);
   private final List<SignedRecord> published = new ArrayList<>();
   private final RevocationReceiver receiver =
-      new RevocationReceiver("edge1", () -> View.of(List.of(), root.key()), published::add);
+      new RevocationReceiver(
+          "edge1", () -> TrustedFabricView.of(List.of(), root.key()), published::add);
 
   @Test
   void publishesARevocationFromATrustedKey() {
@@ -46,19 +47,19 @@ class RevocationReceiverTest {
   }
 
   private SignedRecord revocationBy(RecordSigner signer) {
-    var subject = new Subject("shops", "key:" + unknown.key().hex());
+    var subject = new RecordSubjectId("shops", "key:" + unknown.key().hex());
     return signer.sign(
         new RecordHeader(
             RecordType.REVOCATION,
             subject,
             signer.key(),
-            new Scope.Fabric(),
+            new ReplicationScope.Fabric(),
             new RecordVersion(0, 0),
             0),
         Revocation.ofNode(
             unknown.key(),
             new Revocation.RevokedKeyOwner(
-                new Subject("shops", "uid-2"),
+                new RecordSubjectId("shops", "uid-2"),
                 "edge2",
                 IpAddress.parse("100.71.0.2"),
                 IkeKey.ofHex("22".repeat(91)))));

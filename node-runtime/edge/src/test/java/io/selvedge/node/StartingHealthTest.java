@@ -4,7 +4,7 @@ package io.selvedge.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
 import org.junit.jupiter.api.Test;
@@ -12,9 +12,10 @@ import org.junit.jupiter.api.Test;
 class StartingHealthTest {
   @Test
   void healthIsUnknownBeforeAnyPeerIsProbed() {
-    var statusRegistry = new StatusRegistry();
+    var statusRegistry = new NodeStatusRegistry();
     statusRegistry.publish(
-        new StatusRegistry.LastReconcileResult(new SmallFabric("127.0.86.0/24", 1).plan(1), true));
+        new NodeStatusRegistry.LastReconcileResult(
+            new SmallFabric("127.0.86.0/24", 1).plan(1), true));
     assertThat(statusRegistry.health()).isEqualTo(PathHealth.UNKNOWN);
   }
 }

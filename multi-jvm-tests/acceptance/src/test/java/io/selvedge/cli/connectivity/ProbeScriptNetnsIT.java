@@ -160,7 +160,14 @@ class ProbeScriptNetnsIT {
             + " --no-new-privs \"$@\" && cat /dev/shm/result";
     return Stream.concat(
             Stream.of(
-                "sh", "-c", wrapper, "pod", "bash", "-c", ProbeKubernetesObjects.SCRIPT, "probe"),
+                "sh",
+                "-c",
+                wrapper,
+                "pod",
+                "bash",
+                "-c",
+                ConnectivityTestManifests.SCRIPT,
+                "probe"),
             Stream.of(arguments))
         .toArray(String[]::new);
   }

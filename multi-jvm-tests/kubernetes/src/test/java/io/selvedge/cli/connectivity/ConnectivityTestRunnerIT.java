@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
@@ -73,7 +73,7 @@ class ConnectivityTestRunnerIT {
     assertThat(
             results.stream()
                 .filter(result -> result.outcome() == Outcome.PASSED)
-                .map(CheckResult::test))
+                .map(ConnectivityCheckResult::test))
         .contains(ConnectivityTestKind.values());
     assertThat(secrets).containsExactly("registry");
     assertThat(activeNamespaces()).containsExactly("selvedge-test-running");
@@ -156,7 +156,8 @@ class ConnectivityTestRunnerIT {
     return new TestNode("beijing", name, name, Set.of(role), "", Set.of(), false, false, image);
   }
 
-  private List<CheckResult> runWithKubelet(ConnectivityTestRunner run) throws Exception {
+  private List<ConnectivityCheckResult> runWithKubelet(ConnectivityTestRunner run)
+      throws Exception {
     var running = new FutureTask<>(run::run);
     Thread.ofVirtual().start(running);
     await()
@@ -218,20 +219,21 @@ class ConnectivityTestRunnerIT {
 
   private void createNamespace(String name, Instant heartbeat) throws IOException {
     var namespace = KubeObjects.create("v1", "Namespace", name);
-    namespace.withObject("/metadata/labels").put(ConnectivityNamespace.LABEL, "true");
+    namespace.withObject("/metadata/labels").put(ConnectivityTestNamespace.LABEL, "true");
     namespace
         .withObject("/metadata/annotations")
-        .put(ConnectivityNamespace.HEARTBEAT, heartbeat.toString());
+        .put(ConnectivityTestNamespace.HEARTBEAT, heartbeat.toString());
     var _ = client.send("POST", NAMESPACES, namespace);
   }
 
   private List<ObjectNode> testPods() throws IOException {
     return client.list(
-        "/api/v1/pods?fieldSelector=spec.serviceAccountName%3D" + ProbeKubernetesObjects.ACCOUNT);
+        "/api/v1/pods?fieldSelector=spec.serviceAccountName%3D"
+            + ConnectivityTestManifests.ACCOUNT);
   }
 
   private List<String> activeNamespaces() throws IOException {
-    return client.list(NAMESPACES + "?labelSelector=" + ConnectivityNamespace.LABEL).stream()
+    return client.list(NAMESPACES + "?labelSelector=" + ConnectivityTestNamespace.LABEL).stream()
         .filter(namespace -> !namespace.path("metadata").has("deletionTimestamp"))
         .map(KubeObjects::name)
         .toList();

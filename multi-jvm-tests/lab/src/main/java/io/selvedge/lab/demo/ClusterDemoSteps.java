@@ -6,7 +6,7 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.GlobalServiceClient;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
 import java.nio.file.Path;
@@ -18,7 +18,7 @@ import java.util.function.Function;
  * The steps of {@code selvedge demo --clusters}. They use the clusters, pods and Services of {@code
  * examples/multi-cluster}.
  */
-record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDuration) {
+record ClusterDemoSteps(LabLifecycleManager session, Path manifests, Duration outageDuration) {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(150);
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final String WEB = "web.default.svc.global";
@@ -41,14 +41,14 @@ record ClusterDemoSteps(LabSession session, Path manifests, Duration outageDurat
         new Step(
             "the host is reconnected and learns the new address", ClusterDemoSteps::reconnectHost),
         new Step("new connections fail over to the next cluster", ClusterDemoSteps::failOver),
-        new ClearTextStep());
+        new EncryptionCheckDemoStep());
   }
 
   private String start(DemoContext context) {
     var lab = session.upClusters(manifests, START_TIMEOUT);
     context.setClusters(lab);
     lab.awaitHealthy(START_TIMEOUT);
-    return StartLabStep.describeStart(session, context.lab());
+    return StartLabDemoStep.describeStart(session, context.lab());
   }
 
   private static String join(DemoContext context) {

@@ -5,7 +5,7 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,27 +31,27 @@ final class Demo {
 
   /** Returns the steps of the demo with one cluster. */
   static List<DemoStep> fabricSteps(
-      LabSession session, Path manifests, Duration outageDuration, List<String> restarts) {
+      LabLifecycleManager session, Path manifests, Duration outageDuration, List<String> restarts) {
     List<DemoStep> steps =
         new ArrayList<>(
             List.of(
-                new StartLabStep(session, manifests),
-                new RelayStep(),
-                new DirectPathStep(),
-                new PingMatrixStep(),
-                new NetworkPolicyStep(),
-                new NearestEndpointStep(),
-                new NearestDnsStep(false),
-                new CloudOutageStep(outageDuration),
-                new PodRestartStep(),
-                new NearestDnsStep(true),
-                new CloudRecoveryStep()));
+                new StartLabDemoStep(session, manifests),
+                new RelayedTrafficDemoStep(),
+                new DirectPathDemoStep(),
+                new PingMatrixDemoStep(),
+                new NetworkPolicyDemoStep(),
+                new NearestEndpointDemoStep(),
+                new NearestEndpointDnsDemoStep(false),
+                new CloudOutageDemoStep(outageDuration),
+                new PodRestartDemoStep(),
+                new NearestEndpointDnsDemoStep(true),
+                new CloudRecoveryDemoStep()));
     if (session.hasKubernetes()) {
-      steps.add(new NewCommunityStep());
+      steps.add(new NewCommunityDemoStep());
     }
-    restarts.forEach(node -> steps.add(new NodeRestartStep(node)));
-    steps.add(new PoorLinkStep());
-    steps.add(new ClearTextStep());
+    restarts.forEach(node -> steps.add(new NodeRestartDemoStep(node)));
+    steps.add(new PoorLinkDemoStep());
+    steps.add(new EncryptionCheckDemoStep());
     return steps;
   }
 

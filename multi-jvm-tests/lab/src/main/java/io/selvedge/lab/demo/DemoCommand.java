@@ -3,9 +3,9 @@
 package io.selvedge.lab.demo;
 
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.lab.InterruptGuard;
+import io.selvedge.lab.CtrlCCleanupHook;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.LabSession;
+import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProgressPrinter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ public final class DemoCommand implements Callable<Integer> {
           ExitCode.USAGE, "--restart cannot be used with --clusters; omit either option");
     }
     var progress = new ProgressPrinter(System.out);
-    var session = LabSession.of("demo", progress);
+    var session = LabLifecycleManager.of("demo", progress);
     if (kubernetes) {
       session.withKubernetes();
     }
@@ -99,7 +99,7 @@ public final class DemoCommand implements Callable<Integer> {
             ? new ClusterDemoSteps(session, directory, outage).all()
             : Demo.fabricSteps(
                 session, directory, outage, restarts == null ? List.of("edge1") : restarts);
-    try (var _ = new InterruptGuard()) {
+    try (var _ = new CtrlCCleanupHook()) {
       removePreviousLab(session, progress);
       boolean done = false;
       try {
@@ -135,7 +135,7 @@ public final class DemoCommand implements Callable<Integer> {
    *
    * @throws LabException if that demo is still running
    */
-  private static void removePreviousLab(LabSession session, ProgressPrinter progress) {
+  private static void removePreviousLab(LabLifecycleManager session, ProgressPrinter progress) {
     if (session.isOwned()) {
       throw new LabException(
           "another demo is running on this host; wait for it to finish or stop it");

@@ -22,7 +22,7 @@ final class DemoContext {
   private final List<Pinger> activePingers = new ArrayList<>();
   private @Nullable Lab lab;
   private @Nullable MultiClusterLab clusters;
-  private NearestEndpointStep.@Nullable DemoService service;
+  private NearestEndpointDemoStep.@Nullable DemoService service;
   private long sent;
   private long lost;
 
@@ -75,12 +75,12 @@ final class DemoContext {
     return clusters == null ? lab().counters() : clusters.counters();
   }
 
-  void setService(NearestEndpointStep.DemoService demoService) {
+  void setService(NearestEndpointDemoStep.DemoService demoService) {
     service = demoService;
   }
 
   /** Returns the demo's ClusterIP Service, or null if no step has created it. */
-  NearestEndpointStep.@Nullable DemoService service() {
+  NearestEndpointDemoStep.@Nullable DemoService service() {
     return service;
   }
 

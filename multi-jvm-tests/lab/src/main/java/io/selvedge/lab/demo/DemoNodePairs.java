@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-import io.selvedge.lab.LabFabric;
+import io.selvedge.lab.LabFabricDescription;
 import io.selvedge.lab.LabTopology;
 import io.selvedge.lab.NetworkPartition;
 import java.util.ArrayList;
@@ -13,7 +13,7 @@ import java.util.Optional;
  * Selects the pairs of nodes between which the demo tests connectivity, based on the nodes'
  * Communities and sites.
  */
-record DemoNodePairs(LabTopology topology, LabFabric fabric) {
+record DemoNodePairs(LabTopology topology, LabFabricDescription fabric) {
 
   /** Two nodes, in the order in which the Lab document lists them. */
   record Pair(String a, String b) {

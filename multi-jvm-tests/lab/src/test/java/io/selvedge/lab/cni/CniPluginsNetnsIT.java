@@ -9,10 +9,10 @@ import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +30,8 @@ class CniPluginsNetnsIT {
   void connectsPodsAndReleasesAndReusesAddresses() throws IOException {
     var conflist = CniContract.conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64");
     var planned =
-        new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
+        new PlannedHostResource<>(
+            conflist, new PlanEntryExplanation("required by the test", List.of()));
     var ipam = directory.resolve("ipam");
     var plugins = directory.resolve("plugins");
     Files.createDirectory(plugins);
@@ -98,10 +99,11 @@ class CniPluginsNetnsIT {
         CniContract.conflist(
             1400, "10.244.1.0/30", "172.20.1.0/24", "fd44:0:0:1::/64", "fd45:0:0:1::/64");
     var planned =
-        new PlannedResource<>(conflist, new PlanReason("required by the test", List.of()));
+        new PlannedHostResource<>(
+            conflist, new PlanEntryExplanation("required by the test", List.of()));
     var driver = new CniDriver(directory, directory.resolve("ipam"), null, null, () -> {});
     driver.apply(new HostResourceDiff<>(List.of(), List.of(planned)));
-    assertThat(HostResource.keys(driver.observe())).containsExactly(conflist.key());
+    assertThat(HostNetworkResource.keys(driver.observe())).containsExactly(conflist.key());
 
     try (var node = NetworkNamespace.create("machine-cni");
         var one = NetworkNamespace.create("machine-cni");

@@ -4,9 +4,9 @@ package io.selvedge.sim.check;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.sim.world.InvariantViolation;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,7 +18,7 @@ import java.util.Map;
 final class AddressInvariants {
   private static final String INVARIANT = "addresses and keys are unique";
 
-  private final Map<Object, Subject> owners = new HashMap<>();
+  private final Map<Object, RecordSubjectId> owners = new HashMap<>();
   private int checkedCount;
 
   /**
@@ -40,7 +40,7 @@ final class AddressInvariants {
     checkedCount = history.size();
   }
 
-  private void check(Subject node, Object resource) {
+  private void check(RecordSubjectId node, Object resource) {
     var owner = owners.putIfAbsent(resource, node);
     if (owner != null && !owner.equals(node)) {
       throw new InvariantViolation(
@@ -50,7 +50,7 @@ final class AddressInvariants {
     }
   }
 
-  static void check(int node, View view) {
+  static void check(int node, TrustedFabricView view) {
     var seen = new HashSet<Object>();
     int grants = 0;
     var pods = new ArrayList<Cidr>();

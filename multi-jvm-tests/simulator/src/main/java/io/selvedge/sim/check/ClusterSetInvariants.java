@@ -6,13 +6,13 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PacketFilterResource;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
-import io.selvedge.replication.trust.ClusterSetView;
+import io.selvedge.replication.service.TrustedServiceExports;
+import io.selvedge.replication.trust.TrustedClusterSetView;
 import io.selvedge.sim.world.SimCluster;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimulatedFabric;
@@ -44,23 +44,25 @@ final class ClusterSetInvariants {
    * @param pairs the pairs of pod CIDRs in different clusters that may communicate
    * @param clusters the numbers of the clusters for which the node must fail closed
    */
-  record StoredAdmissions(Set<FilterResource.AllowedCidrPair> pairs, Set<Integer> clusters) {}
+  record StoredAdmissions(Set<PacketFilterResource.AllowedCidrPair> pairs, Set<Integer> clusters) {}
 
   ClusterSetInvariants(SimulatedFabric world) {
     this.world = world;
   }
 
   StoredAdmissions read(SimNode node) {
-    var pairs = new HashSet<FilterResource.AllowedCidrPair>();
+    var pairs = new HashSet<PacketFilterResource.AllowedCidrPair>();
     var known = new HashSet<Integer>();
     var memberships =
         payloads(
-            node.records().records(new Scope.Fabric()), node.cluster(), ClusterSetMembership.class);
+            node.records().records(new ReplicationScope.Fabric()),
+            node.cluster(),
+            ClusterSetMembership.class);
     if (memberships.noneMatch(ClusterSetMembership::active)) {
       return new StoredAdmissions(pairs, known);
     }
     var members = new HashMap<String, List<SimNode>>();
-    for (var admission : admissions(node.records().records(new Scope.ClusterSet()))) {
+    for (var admission : admissions(node.records().records(new ReplicationScope.ClusterSet()))) {
       var cluster = cluster(admission.name());
       known.add(cluster.number());
       for (var each : world.nodes()) {
@@ -82,14 +84,14 @@ final class ClusterSetInvariants {
       for (var from : community) {
         community.stream()
             .filter(to -> !to.cluster().equals(from.cluster()))
-            .forEach(
-                to -> pairs.add(new FilterResource.AllowedCidrPair(from.podCidr(), to.podCidr())));
+            .forEach(to ->
+                pairs.add(new PacketFilterResource.AllowedCidrPair(from.podCidr(), to.podCidr())));
       }
     }
     return new StoredAdmissions(pairs, known);
   }
 
-  void checkLimits(SimNode node, ClusterSetView view) {
+  void checkLimits(SimNode node, TrustedClusterSetView view) {
     var signed = admissions(world.simAuthority().history());
     for (var trusted : view.clusters().values()) {
       var admission = trusted.admission();
@@ -111,7 +113,7 @@ final class ClusterSetInvariants {
     }
   }
 
-  void checkLimits(SimNode node, TrustedExports exports) {
+  void checkLimits(SimNode node, TrustedServiceExports exports) {
     exports
         .copies()
         .forEach((cluster, copies) -> {

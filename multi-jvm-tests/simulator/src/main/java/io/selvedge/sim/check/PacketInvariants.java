@@ -3,9 +3,9 @@
 package io.selvedge.sim.check;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.PacketVerdict;
@@ -121,8 +121,8 @@ final class PacketInvariants {
       }
     }
     for (var resource : host.filter().installed()) {
-      filtered |= resource instanceof FilterResource.FixedRules;
-      if (resource instanceof FilterResource.ClusterCidr(var cidr)
+      filtered |= resource instanceof PacketFilterResource.FixedRules;
+      if (resource instanceof PacketFilterResource.ClusterCidr(var cidr)
           && !unreachable.contains(cidr.toString())) {
         filtered = false;
       }

@@ -8,8 +8,8 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
@@ -43,12 +43,14 @@ final class PolicyOracle {
    * @param grants the grants that have not been revoked, by node
    */
   record Policy(
-      Set<AllowedCidrPair> pairs, Set<RecordPublicKey> revoked, Map<Subject, NodeGrant> grants) {}
+      Set<AllowedCidrPair> pairs,
+      Set<RecordPublicKey> revoked,
+      Map<RecordSubjectId, NodeGrant> grants) {}
 
-  Policy read(Subject self, IndexedRecordSet stored) {
+  Policy read(RecordSubjectId self, IndexedRecordSet stored) {
     var authorityRecords = authorityRecords(stored);
     var revoked = new HashSet<RecordPublicKey>();
-    var grants = new TreeMap<Subject, NodeGrant>();
+    var grants = new TreeMap<RecordSubjectId, NodeGrant>();
     var members = new TreeMap<String, Community>();
     for (var decoded : authorityRecords) {
       if (decoded.payload() instanceof Revocation(var key, _, _)) {
@@ -105,7 +107,11 @@ final class PolicyOracle {
   }
 
   private static boolean mayCommunicate(
-      Subject a, NodeGrant from, Subject b, NodeGrant to, Map<String, Community> members) {
+      RecordSubjectId a,
+      NodeGrant from,
+      RecordSubjectId b,
+      NodeGrant to,
+      Map<String, Community> members) {
     if (a.equals(b) || !from.isEdge() || !to.isEdge()) {
       return true;
     }

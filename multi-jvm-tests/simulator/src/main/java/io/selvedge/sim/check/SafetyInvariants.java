@@ -5,20 +5,20 @@ package io.selvedge.sim.check;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RecordSlot;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.plan.FilterResource.AllowedCidrPair;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.service.TrustedServiceExports;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.sim.ike.SimIkeSa;
 import io.selvedge.sim.world.InvariantObserver;
 import io.selvedge.sim.world.InvariantViolation;
@@ -42,8 +42,8 @@ public final class SafetyInvariants implements InvariantObserver {
   private final SimulatedFabric world;
   private final List<PolicyOracle> oracles = new ArrayList<>();
   private final ClusterSetInvariants clusterSet;
-  private final DnsChecks dnsChecks;
-  private final NetworkPolicyChecks policyChecks;
+  private final SimulatedDnsChecks dnsChecks;
+  private final SimulatedPolicyChecks policyChecks;
   private final PacketInvariants packetChecks;
   private final ConnectivityInvariant connectivity;
   private final List<AddressInvariants> addresses = new ArrayList<>();
@@ -56,7 +56,7 @@ public final class SafetyInvariants implements InvariantObserver {
      * The highest version of each record that the node has ever stored on disk, keyed by the
      * record's identifier (slot).
      */
-    private final Map<RecordSlot, RecordVersion> versions = new HashMap<>();
+    private final Map<RecordSlotKey, RecordVersion> versions = new HashMap<>();
 
     private PolicyOracle.Policy policy = new PolicyOracle.Policy(Set.of(), Set.of(), Map.of());
 
@@ -83,8 +83,8 @@ public final class SafetyInvariants implements InvariantObserver {
       oracles.add(new PolicyOracle(cluster.authorityKey()));
       addresses.add(new AddressInvariants());
     }
-    this.dnsChecks = new DnsChecks(world);
-    this.policyChecks = new NetworkPolicyChecks(world);
+    this.dnsChecks = new SimulatedDnsChecks(world);
+    this.policyChecks = new SimulatedPolicyChecks(world);
     this.packetChecks = new PacketInvariants(world);
     this.connectivity = new ConnectivityInvariant(world, packetChecks);
     for (var node : world.nodes()) {
@@ -95,7 +95,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
   @Override
   public void onStoreOpened(SimNode node) {
-    var versions = new HashMap<RecordSlot, RecordVersion>();
+    var versions = new HashMap<RecordSlotKey, RecordVersion>();
     node.records().records().forEach(record -> versions.put(record.slot(), record.version()));
     trackingOf(node)
         .versions
@@ -193,7 +193,7 @@ public final class SafetyInvariants implements InvariantObserver {
   }
 
   @Override
-  public void onViewUpdated(SimNode node, View view) {
+  public void onViewUpdated(SimNode node, TrustedFabricView view) {
     var tracked = trackingOf(node);
     tracked.policy = oracles.get(node.cluster().number()).read(node.subject(), node.records());
     if (world.clusters().size() > 1) {
@@ -208,7 +208,7 @@ public final class SafetyInvariants implements InvariantObserver {
   }
 
   @Override
-  public void onPlanned(SimNode node, Plan plan) {
+  public void onPlanned(SimNode node, NodeNetworkPlan plan) {
     var policy = trackingOf(node).policy;
     for (var peer : plan.peers().keySet()) {
       var grant = policy.grants().get(peer);
@@ -227,7 +227,7 @@ public final class SafetyInvariants implements InvariantObserver {
     plan.peers().values().forEach(each -> checkReason(node, each.reason(), each.name()));
   }
 
-  private void checkReason(SimNode node, PlannedResource<?> planned) {
+  private void checkReason(SimNode node, PlannedHostResource<?> planned) {
     checkReason(node, planned.reason(), planned.resource());
   }
 
@@ -235,7 +235,7 @@ public final class SafetyInvariants implements InvariantObserver {
    * Checks that an entry in a node's plan (its desired host configuration) is derived only from
    * records whose signers were authorized to write them.
    */
-  private void checkReason(SimNode node, PlanReason reason, Object resource) {
+  private void checkReason(SimNode node, PlanEntryExplanation reason, Object resource) {
     for (var record : reason.records()) {
       boolean authorized =
           world.signatures().writersOf(record).stream()
@@ -276,7 +276,7 @@ public final class SafetyInvariants implements InvariantObserver {
   }
 
   @Override
-  public void onPlanApplied(SimNode node, Plan plan) {
+  public void onPlanApplied(SimNode node, NodeNetworkPlan plan) {
     var tracked = trackingOf(node);
     if (!node.host().hasFalseSuccess() && isLatest(node, plan)) {
       tracked.allowed.retainAll(tracked.policy.pairs());
@@ -285,7 +285,7 @@ public final class SafetyInvariants implements InvariantObserver {
     tracked.changes = -1;
   }
 
-  private static boolean isLatest(SimNode node, Plan plan) {
+  private static boolean isLatest(SimNode node, NodeNetworkPlan plan) {
     var process = node.process();
     return process != null && plan.equals(process.latestPlan());
   }
@@ -295,7 +295,7 @@ public final class SafetyInvariants implements InvariantObserver {
    * configuration and updated its tunnels.
    */
   @Override
-  public void onPathsReconciled(SimNode node, Plan pathPlan) {
+  public void onPathsReconciled(SimNode node, NodeNetworkPlan pathPlan) {
     var process = node.process();
     if (process == null || node.host().hasFalseSuccess()) {
       return;
@@ -332,32 +332,32 @@ public final class SafetyInvariants implements InvariantObserver {
   }
 
   @Override
-  public void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {
-    new ServiceChecks(world).check(node, update);
+  public void onServicesReconciled(SimNode node, NodeAgentEffect.UpdateServices update) {
+    new SimulatedServiceChecks(world).check(node, update);
   }
 
   @Override
   public void onDnsUpdated(
-      SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {
+      SimNode node, NodeAgentEffect.UpdateServices update, ServiceDnsSnapshot facts) {
     dnsChecks.check(node, update, facts);
   }
 
   @Override
-  public void onExportsUpdated(SimNode node, TrustedExports exports) {
+  public void onExportsUpdated(SimNode node, TrustedServiceExports exports) {
     clusterSet.checkLimits(node, exports);
   }
 
-  public DnsChecks dnsChecks() {
+  public SimulatedDnsChecks dnsChecks() {
     return dnsChecks;
   }
 
-  public NetworkPolicyChecks policyChecks() {
+  public SimulatedPolicyChecks policyChecks() {
     return policyChecks;
   }
 
   /** Checks that a node ignores datagrams from peers that it knows to be revoked. */
   @Override
-  public void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {
+  public void onReceived(SimNode at, int from, List<ReplicationEffect> effects) {
     if (from < 0
         || !trackingOf(at).policy.revoked().contains(world.nodes().get(from).signer().key())) {
       return;
@@ -365,7 +365,8 @@ public final class SafetyInvariants implements InvariantObserver {
     boolean processed =
         effects.stream()
             .anyMatch(effect ->
-                effect instanceof ReplicaEffect.Store || effect instanceof ReplicaEffect.Send);
+                effect instanceof ReplicationEffect.Store
+                    || effect instanceof ReplicationEffect.Send);
     check(
         !processed,
         "no revoked key is used",

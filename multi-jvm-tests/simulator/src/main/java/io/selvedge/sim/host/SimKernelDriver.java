@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.host;
 
-import io.selvedge.driver.Driver;
-import io.selvedge.plan.HostResource;
+import io.selvedge.driver.HostConfigDriver;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.KernelIpResource.Route;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -16,14 +16,14 @@ import java.util.TreeMap;
  * resources survive a crash of the node agent. As in the real kernel, adding a route replaces an
  * existing route with the same identity.
  */
-public final class SimKernelDriver<R extends HostResource> implements Driver<R> {
+public final class SimKernelDriver<R extends HostNetworkResource> implements HostConfigDriver<R> {
   private final String name;
-  private final InjectedFaults faults;
+  private final InjectedDriverFaults faults;
   private final TreeMap<String, R> installed = new TreeMap<>();
   private long changes;
   private boolean partial;
 
-  public SimKernelDriver(String name, InjectedFaults faults) {
+  public SimKernelDriver(String name, InjectedDriverFaults faults) {
     this.name = name;
     this.faults = faults;
   }
@@ -33,7 +33,7 @@ public final class SimKernelDriver<R extends HostResource> implements Driver<R> 
     return name;
   }
 
-  public InjectedFaults faults() {
+  public InjectedDriverFaults faults() {
     return faults;
   }
 

@@ -5,10 +5,10 @@ package io.selvedge.sim.ike;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.sim.host.InjectedFaults;
+import io.selvedge.sim.host.InjectedDriverFaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,14 +18,14 @@ import java.util.List;
 public final class SimIpsecBackend implements IpsecBackend {
   private final SimIkeDaemon daemon;
   private final IkeKey ownKey;
-  private final InjectedFaults faults;
+  private final InjectedDriverFaults faults;
 
   /**
    * Creates an IPsec backend for a simulated daemon.
    *
    * @param ownKey the only public key for which the node has the private key
    */
-  public SimIpsecBackend(SimIkeDaemon daemon, IkeKey ownKey, InjectedFaults faults) {
+  public SimIpsecBackend(SimIkeDaemon daemon, IkeKey ownKey, InjectedDriverFaults faults) {
     this.daemon = daemon;
     this.ownKey = ownKey;
     this.faults = faults;
@@ -37,7 +37,7 @@ public final class SimIpsecBackend implements IpsecBackend {
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     faults.beforeObserve();
     return loaded();
   }
@@ -131,13 +131,13 @@ public final class SimIpsecBackend implements IpsecBackend {
   }
 
   private boolean isApplied(HostResourceDiff<IpsecResource> diff) {
-    var loaded = HostResource.keys(loaded());
+    var loaded = HostNetworkResource.keys(loaded());
     return diff.add().stream().allMatch(planned -> loaded.contains(planned.resource().key()))
         && diff.remove().stream().noneMatch(each -> loaded.contains(each.key()));
   }
 
-  private List<HostResource> loaded() {
-    var loaded = new ArrayList<HostResource>();
+  private List<HostNetworkResource> loaded() {
+    var loaded = new ArrayList<HostNetworkResource>();
     daemon.keys().forEach(key -> loaded.add(new IpsecResource.LocalPrivateKey(key)));
     loaded.addAll(daemon.connections().values());
     return loaded;

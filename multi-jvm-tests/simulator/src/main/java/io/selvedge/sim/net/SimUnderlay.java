@@ -4,7 +4,7 @@ package io.selvedge.sim.net;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.sim.link.LinkProfile;
-import io.selvedge.sim.link.LinkQueue;
+import io.selvedge.sim.link.ShapedLinkPacketQueue;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,7 +37,8 @@ public final class SimUnderlay {
   }
 
   /** The link between a site and the WAN. */
-  private record Uplink(LinkProfile profile, LinkQueue up, LinkQueue down) {}
+  private record Uplink(
+      LinkProfile profile, ShapedLinkPacketQueue up, ShapedLinkPacketQueue down) {}
 
   /** The site and current underlay address of a simulated node. */
   private static final class Location {
@@ -82,8 +83,8 @@ public final class SimUnderlay {
         known == null
             ? new Uplink(
                 profile,
-                new LinkQueue(site, seed * 31 + site),
-                new LinkQueue(site, ~(seed * 31 + site)))
+                new ShapedLinkPacketQueue(site, seed * 31 + site),
+                new ShapedLinkPacketQueue(site, ~(seed * 31 + site)))
             : new Uplink(profile, known.up(), known.down()));
   }
 
@@ -110,12 +111,12 @@ public final class SimUnderlay {
   }
 
   private void traverse(
-      int site, Function<Uplink, LinkQueue> direction, int bytes, Runnable arrived) {
+      int site, Function<Uplink, ShapedLinkPacketQueue> direction, int bytes, Runnable arrived) {
     var uplink = uplinks.get(site);
     long now = timeline.now();
     double due =
         uplink == null ? now : direction.apply(uplink).send(uplink.profile(), bytes, (double) now);
-    if (due != LinkQueue.LOST) {
+    if (due != ShapedLinkPacketQueue.LOST) {
       timeline.at((long) Math.ceil(due), arrived);
     }
   }

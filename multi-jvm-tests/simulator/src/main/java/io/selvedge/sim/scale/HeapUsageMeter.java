@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,12 +27,13 @@ final class HeapUsageMeter {
    * A group of simulated nodes after the gossip warm-up, together with the trusted state (view)
    * that each node has derived from its records.
    */
-  private record WarmNodes(SimGossipNetwork world, List<View> views) {
+  private record WarmNodes(SimGossipNetwork world, List<TrustedFabricView> views) {
     static WarmNodes of(ScaleTopology layout, SimRecordGenerator corpus, List<Integer> nodes) {
       var world = new SimGossipNetwork(layout, corpus, nodes, false);
       world.run(WARM_UP_MINUTES * 60_000L, _ -> {});
-      var views = new ArrayList<View>();
-      nodes.forEach(node -> views.add(View.of(world.records(node).decoded(), corpus.root())));
+      var views = new ArrayList<TrustedFabricView>();
+      nodes.forEach(
+          node -> views.add(TrustedFabricView.of(world.records(node).decoded(), corpus.root())));
       return new WarmNodes(world, views);
     }
   }

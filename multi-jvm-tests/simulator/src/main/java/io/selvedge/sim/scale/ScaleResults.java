@@ -16,7 +16,7 @@ record ScaleResults(
     PropagationStats inScope,
     PropagationStats fabricWide,
     IdleTraffic idle,
-    PlanningTime plan,
+    PlannerTimingMeasurement plan,
     long heapBytesPerNode,
     @Nullable Recovery recovery,
     RunCost cost) {

@@ -65,7 +65,7 @@ public final class ScaleSimulation {
 
   private ScaleResults measure() {
     meter.startPhase("planning");
-    var plan = PlanningTime.of(topology, corpus);
+    var plan = PlannerTimingMeasurement.of(topology, corpus);
     meter.startPhase("measuring the heap usage of edges");
     long heap = HeapUsageMeter.bytesPerNode(topology, corpus);
     meter.startPhase("building %,d nodes".formatted(settings.nodes()));
@@ -126,8 +126,8 @@ public final class ScaleSimulation {
       String phase,
       int changes,
       int intervalMillis,
-      Supplier<ChangePropagation> change) {
-    var propagations = new ArrayList<ChangePropagation>();
+      Supplier<RecordPropagationTracker> change) {
+    var propagations = new ArrayList<RecordPropagationTracker>();
     var before = world.wan().plus(world.lan());
     long start = world.now();
     for (int made = 0; made < changes; made++) {
@@ -135,7 +135,8 @@ public final class ScaleSimulation {
       run(world, intervalMillis, phase + " " + (made + 1));
     }
     long until = world.now() + PROPAGATION_TIMEOUT_SECONDS * 1_000L;
-    while (world.now() < until && !propagations.stream().allMatch(ChangePropagation::isComplete)) {
+    while (world.now() < until
+        && !propagations.stream().allMatch(RecordPropagationTracker::isComplete)) {
       run(world, 1_000, "waiting for the " + phase + " to reach all nodes");
     }
     long now = world.now();
@@ -144,7 +145,10 @@ public final class ScaleSimulation {
     return new PropagationStats(
         changes,
         (int) propagations.stream().filter(propagation -> !propagation.isComplete()).count(),
-        propagations.stream().mapToInt(ChangePropagation::subscribers).average().orElseThrow(),
+        propagations.stream()
+            .mapToInt(RecordPropagationTracker::subscribers)
+            .average()
+            .orElseThrow(),
         Quantiles.ofMillis(
             propagations.stream().map(propagation -> propagation.millis(now)).toList()),
         Quantiles.ofMillis(

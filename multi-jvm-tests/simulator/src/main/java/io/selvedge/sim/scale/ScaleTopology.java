@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -38,8 +38,8 @@ final class ScaleTopology {
   private static final int NAIVE_NEIGHBOURS = 16;
 
   private final ScaleSettings settings;
-  private final List<Subject> subjects = new ArrayList<>();
-  private final List<Scope> ownScopes = new ArrayList<>();
+  private final List<RecordSubjectId> subjects = new ArrayList<>();
+  private final List<ReplicationScope> ownScopes = new ArrayList<>();
   private final List<NeighbourInfo> nearness = new ArrayList<>();
   private final List<List<Integer>> communities = new ArrayList<>();
   private final int[] communityOf;
@@ -53,8 +53,8 @@ final class ScaleTopology {
     communityOf = new int[settings.nodes()];
     IntStream.range(0, settings.sites()).forEach(_ -> sites.add(new ArrayList<>()));
     for (int node = 0; node < settings.nodes(); node++) {
-      subjects.add(new Subject(CLUSTER, uid(random)));
-      ownScopes.add(new Scope.OfNode(subjects.getLast()));
+      subjects.add(new RecordSubjectId(CLUSTER, uid(random)));
+      ownScopes.add(new ReplicationScope.OfNode(subjects.getLast()));
       nearness.add(
           new NeighbourInfo(
               siteName(node),
@@ -82,11 +82,11 @@ final class ScaleTopology {
     return communities.size();
   }
 
-  Subject subject(int node) {
+  RecordSubjectId subject(int node) {
     return subjects.get(node);
   }
 
-  Scope ownScope(int node) {
+  ReplicationScope ownScope(int node) {
     return ownScopes.get(node);
   }
 
@@ -165,17 +165,17 @@ final class ScaleTopology {
    * Returns the scopes (groups of records) that a node replicates. An edge replicates those of the
    * fabric, its site, its Community, itself and its peers. The connector replicates all scopes.
    */
-  ScopeSubscriptions subscriptions(int node) {
+  ReplicationSubscriptions subscriptions(int node) {
     if (replicatesAll(node)) {
-      return ScopeSubscriptions.ALL;
+      return ReplicationSubscriptions.ALL;
     }
-    var scopes = new ArrayList<Scope>();
-    scopes.add(new Scope.Fabric());
-    scopes.add(new Scope.Site(siteName(node)));
-    scopes.add(new Scope.OfCommunity(communityName(communityOf[node])));
+    var scopes = new ArrayList<ReplicationScope>();
+    scopes.add(new ReplicationScope.Fabric());
+    scopes.add(new ReplicationScope.Site(siteName(node)));
+    scopes.add(new ReplicationScope.OfCommunity(communityName(communityOf[node])));
     scopes.add(ownScope(node));
     knownPeers(node).forEach(peer -> scopes.add(ownScope(peer)));
-    return ScopeSubscriptions.of(scopes);
+    return ReplicationSubscriptions.of(scopes);
   }
 
   /** Returns the nodes that replicate the records that an edge publishes about itself. */

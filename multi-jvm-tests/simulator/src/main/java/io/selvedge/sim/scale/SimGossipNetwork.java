@@ -3,14 +3,14 @@
 package io.selvedge.sim.scale;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.gossip.Gossip;
-import io.selvedge.replication.gossip.Gossip.NeighbourInfo;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.gossip.GossipSettings;
+import io.selvedge.replication.gossip.GossipStateMachine;
+import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
@@ -52,27 +52,27 @@ final class SimGossipNetwork {
   private final SimRecordGenerator corpus;
   private final SplittableRandom random;
   private final TimerWheel timers = new TimerWheel();
-  private final Map<Subject, Integer> numbers = new HashMap<>();
+  private final Map<RecordSubjectId, Integer> numbers = new HashMap<>();
   private final boolean shared;
   private final @Nullable SimulatedNode[] nodes;
   private final TrafficCounters wan;
   private final TrafficCounters lan;
-  private final Map<Bytes, ChangePropagation> tracked = new HashMap<>();
+  private final Map<Bytes, RecordPropagationTracker> tracked = new HashMap<>();
   private final double loss;
   private boolean cut;
   private Instant now = Instant.EPOCH;
 
   /** The gossip state of one simulated node, and its latest LAN announcement. */
   private static final class SimulatedNode {
-    final Gossip gossip;
-    final ScopeSubscriptions subscriptions;
+    final GossipStateMachine gossip;
+    final ReplicationSubscriptions subscriptions;
     GossipMessage.Push announcement;
     int ticks;
     boolean neighboursChanged = true;
 
     SimulatedNode(
-        Gossip gossip,
-        ScopeSubscriptions subscriptions,
+        GossipStateMachine gossip,
+        ReplicationSubscriptions subscriptions,
         GossipMessage.Push announcement,
         int ticks) {
       this.gossip = gossip;
@@ -107,8 +107,8 @@ final class SimGossipNetwork {
     for (int node : present) {
       numbers.put(topology.subject(node), node);
       nodes[node] = createNode(node);
-      on(node, new Gossip.QuotasChanged(corpus::quota));
-      on(node, new Gossip.SubscriptionsChanged(node(node).subscriptions));
+      on(node, new GossipStateMachine.QuotasChanged(corpus::quota));
+      on(node, new GossipStateMachine.SubscriptionsChanged(node(node).subscriptions));
       timers.tick(1 + random.nextInt(TICK_MILLIS), node);
     }
   }
@@ -119,7 +119,9 @@ final class SimGossipNetwork {
     corpus.within(subscriptions).forEach(record -> records.merge(copyUnlessShared(record)));
     records.evictBodies();
     var writer = Set.of(corpus.key(node));
-    var gossip = new Gossip(writer, records, FakeRecordSignatures::verify, GossipSettings.DEFAULT);
+    var gossip =
+        new GossipStateMachine(
+            writer, records, FakeRecordSignatures::verify, GossipSettings.DEFAULT);
     var announcement = push(corpus.announcement(node, corpus.endpoint(node, 1)));
     int ticks = random.nextInt(ANNOUNCE_TICKS);
     return new SimulatedNode(gossip, subscriptions, announcement, ticks);
@@ -177,11 +179,11 @@ final class SimGossipNetwork {
   /**
    * Changes the underlay addresses of an edge and starts tracking the propagation of the change.
    */
-  ChangePropagation changeEndpoint(int edge, long version) {
+  RecordPropagationTracker changeEndpoint(int edge, long version) {
     var endpoint = corpus.endpoint(edge, version);
     var propagation = track(endpoint, topology.subscribersOf(edge));
     node(edge).announcement = push(corpus.announcement(edge, endpoint));
-    on(edge, new Gossip.RecordsPublished(List.of(endpoint)));
+    on(edge, new GossipStateMachine.RecordsPublished(List.of(endpoint)));
     announce(edge);
     return propagation;
   }
@@ -190,11 +192,11 @@ final class SimGossipNetwork {
    * Makes the authority, which runs on the connector, revoke a key, and starts tracking the
    * propagation of the revocation.
    */
-  ChangePropagation revoke() {
+  RecordPropagationTracker revoke() {
     var allNodes = IntStream.range(0, topology.nodes()).boxed().toList();
     var revocation = corpus.revocation();
     var propagation = track(revocation, allNodes);
-    on(ScaleTopology.CONNECTOR, new Gossip.RecordsPublished(List.of(revocation)));
+    on(ScaleTopology.CONNECTOR, new GossipStateMachine.RecordsPublished(List.of(revocation)));
     return propagation;
   }
 
@@ -217,7 +219,7 @@ final class SimGossipNetwork {
    * as the connector in each scope (group of records) to which it subscribes.
    */
   boolean isConverged() {
-    var reference = new HashMap<Scope, Bytes>();
+    var reference = new HashMap<ReplicationScope, Bytes>();
     var all = records(ScaleTopology.CONNECTOR);
     all.scopes().forEach(scope -> reference.put(scope, all.digest(scope)));
     for (int node = 0; node < topology.nodes(); node++) {
@@ -241,7 +243,7 @@ final class SimGossipNetwork {
       tick(to);
     } else if (!isCut(from, to)) {
       (bucket.size(index) < 0 ? lan : wan).received(to, Math.abs(bucket.size(index)));
-      on(to, new Gossip.MessageReceived(topology.subject(from), message));
+      on(to, new GossipStateMachine.MessageReceived(topology.subject(from), message));
     }
   }
 
@@ -251,18 +253,18 @@ final class SimGossipNetwork {
       node.neighboursChanged = false;
       on(
           number,
-          new Gossip.NeighboursChanged(
+          new GossipStateMachine.NeighboursChanged(
               topology.siteName(number), topology.nearness(number).rateClass(), reachable(number)));
     }
-    on(number, new Gossip.Tick());
+    on(number, new GossipStateMachine.Tick());
     if (++node.ticks % ANNOUNCE_TICKS == 0) {
       announce(number);
     }
     timers.tick(now() + TICK_MILLIS + random.nextInt(TICK_JITTER_MILLIS), number);
   }
 
-  private SortedMap<Subject, NeighbourInfo> reachable(int node) {
-    var reachable = new TreeMap<Subject, NeighbourInfo>();
+  private SortedMap<RecordSubjectId, NeighbourInfo> reachable(int node) {
+    var reachable = new TreeMap<RecordSubjectId, NeighbourInfo>();
     for (int other : topology.neighbours(node)) {
       if (isPresent(other) && !isCut(node, other)) {
         reachable.put(topology.subject(other), topology.nearness(other));
@@ -271,15 +273,15 @@ final class SimGossipNetwork {
     return reachable;
   }
 
-  private void on(int node, Gossip.Input input) {
+  private void on(int node, GossipStateMachine.Input input) {
     for (var effect : node(node).gossip.on(input, now, random)) {
       switch (effect) {
-        case Gossip.Send(var to, var message) -> send(node, number(to), message);
-        case Gossip.RecordsStored(var records) -> stored(node, records);
-        case Gossip.RecordsDropped _,
-            Gossip.CorruptionDetected _,
-            Gossip.InputRejected _,
-            Gossip.OwnVersionConflict _ -> {}
+        case GossipStateMachine.Send(var to, var message) -> send(node, number(to), message);
+        case GossipStateMachine.RecordsStored(var records) -> stored(node, records);
+        case GossipStateMachine.RecordsDropped _,
+            GossipStateMachine.CorruptionDetected _,
+            GossipStateMachine.InputRejected _,
+            GossipStateMachine.OwnVersionConflict _ -> {}
       }
     }
   }
@@ -320,8 +322,8 @@ final class SimGossipNetwork {
     }
   }
 
-  private ChangePropagation track(SignedRecord record, Collection<Integer> subscribers) {
-    var propagation = new ChangePropagation(now(), subscribers);
+  private RecordPropagationTracker track(SignedRecord record, Collection<Integer> subscribers) {
+    var propagation = new RecordPropagationTracker(now(), subscribers);
     tracked.put(record.hash(), propagation);
     return propagation;
   }
@@ -346,7 +348,7 @@ final class SimGossipNetwork {
     return Objects.requireNonNull(nodes[node]);
   }
 
-  private int number(Subject subject) {
+  private int number(RecordSubjectId subject) {
     var number = numbers.get(subject);
     if (number == null) {
       throw new IllegalStateException(subject + " is not a node of the simulated fabric");

@@ -4,23 +4,23 @@ package io.selvedge.sim.scale;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.RecordQuota;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.LiveRecordRosters;
-import io.selvedge.replication.trust.ScopeSubscriptions;
+import io.selvedge.replication.trust.LiveRecordListsByWriter;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ final class SimRecordGenerator {
   private final RecordPublicKey root;
   private final RecordPublicKey authority;
   private final List<RecordPublicKey> keys = new ArrayList<>();
-  private final Map<Scope, List<SignedRecord>> records = new HashMap<>();
+  private final Map<ReplicationScope, List<SignedRecord>> records = new HashMap<>();
   private final Map<Bytes, SignedRecord> bodies = new HashMap<>();
   private long sequence;
 
@@ -65,8 +65,8 @@ final class SimRecordGenerator {
       keys.add(key());
     }
     var trust = new Payload.TrustBundle(List.of(authority));
-    add(write(root, fabric("trust"), new Scope.Fabric(), 1, trust));
-    publish(fabric("fabric"), new Scope.Fabric(), settings());
+    add(write(root, fabric("trust"), new ReplicationScope.Fabric(), 1, trust));
+    publish(fabric("fabric"), new ReplicationScope.Fabric(), settings());
     for (int node = 0; node < topology.nodes(); node++) {
       var subject = topology.subject(node);
       publish(subject, topology.ownScope(node), grant(node));
@@ -78,11 +78,11 @@ final class SimRecordGenerator {
     }
     for (int community = 0; community < topology.communities(); community++) {
       var name = ScaleTopology.communityName(community);
-      var members = new TreeSet<Subject>();
+      var members = new TreeSet<RecordSubjectId>();
       topology.members(community).forEach(member -> members.add(topology.subject(member)));
       publish(
           fabric("community:" + name),
-          new Scope.OfCommunity(name),
+          new ReplicationScope.OfCommunity(name),
           new Payload.Community(name, members));
     }
   }
@@ -97,9 +97,10 @@ final class SimRecordGenerator {
   }
 
   /** Returns all generated records in the subscribed scopes. */
-  List<SignedRecord> within(ScopeSubscriptions subscriptions) {
+  List<SignedRecord> within(ReplicationSubscriptions subscriptions) {
     var within = new ArrayList<SignedRecord>();
-    Collection<Scope> scopes = subscriptions.all() ? records.keySet() : subscriptions.scopes();
+    Collection<ReplicationScope> scopes =
+        subscriptions.all() ? records.keySet() : subscriptions.scopes();
     scopes.forEach(scope -> within.addAll(records.getOrDefault(scope, List.of())));
     return within;
   }
@@ -152,7 +153,7 @@ final class SimRecordGenerator {
     return write(
         authority,
         fabric("revoked:" + revoked.hex()),
-        new Scope.Fabric(),
+        new ReplicationScope.Fabric(),
         ++sequence,
         new Payload.Revocation(revoked, "the node was removed"));
   }
@@ -166,9 +167,9 @@ final class SimRecordGenerator {
         new TreeMap<>(
             Map.of(topology.subject(ScaleTopology.CONNECTOR), List.of(PUBLIC.address(1)))),
         1400,
-        CloudNetwork.NONE,
+        CloudPodNetworkSettings.NONE,
         ConnectorPorts.DEFAULT,
-        FabricDns.DEFAULT,
+        FabricDnsSettings.DEFAULT,
         false);
   }
 
@@ -178,7 +179,8 @@ final class SimRecordGenerator {
     boolean isPublic = connector || topology.site(node) % PUBLIC_SITE_RATIO == 0;
     return new Payload.NodeGrant(
         "node-" + node,
-        new TreeSet<>(connector ? List.of(Role.CLOUD, Role.CONNECTOR) : List.of(Role.EDGE)),
+        new TreeSet<>(
+            connector ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR) : List.of(NodeRole.EDGE)),
         topology.siteName(node),
         "zone-1",
         "region-1",
@@ -192,12 +194,12 @@ final class SimRecordGenerator {
         backbone(node),
         keys.get(node),
         ikeKey(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 
-  private SortedSet<Subject> backbone(int node) {
-    var peers = new TreeSet<Subject>();
+  private SortedSet<RecordSubjectId> backbone(int node) {
+    var peers = new TreeSet<RecordSubjectId>();
     topology.backbone(node).forEach(peer -> peers.add(topology.subject(peer)));
     return peers;
   }
@@ -214,13 +216,14 @@ final class SimRecordGenerator {
    * Adds a record signed by the authority, together with a roster (the authority's list of live
    * records) that contains it.
    */
-  private void publish(Subject subject, Scope scope, Payload payload) {
+  private void publish(RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     add(signAsAuthority(subject, scope, payload));
-    var live = List.of(LiveRecordRosters.hash(payload.type(), subject));
+    var live = List.of(LiveRecordListsByWriter.hash(payload.type(), subject));
     add(signAsAuthority(fabric("roster"), scope, new Payload.Roster(1, 0, 1, new TreeSet<>(live))));
   }
 
-  private SignedRecord signAsAuthority(Subject subject, Scope scope, Payload payload) {
+  private SignedRecord signAsAuthority(
+      RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     var version = new RecordVersion(1, ++sequence);
     return FakeRecordSignatures.sign(
         new RecordHeader(payload.type(), subject, authority, scope, version, 1), payload);
@@ -232,14 +235,18 @@ final class SimRecordGenerator {
   }
 
   private static SignedRecord write(
-      RecordPublicKey writer, Subject subject, Scope scope, long version, Payload payload) {
+      RecordPublicKey writer,
+      RecordSubjectId subject,
+      ReplicationScope scope,
+      long version,
+      Payload payload) {
     var header =
         new RecordHeader(payload.type(), subject, writer, scope, new RecordVersion(1, version));
     return FakeRecordSignatures.sign(header, payload);
   }
 
-  private Subject fabric(String uid) {
-    return new Subject(topology.subject(ScaleTopology.CONNECTOR).cluster(), uid);
+  private RecordSubjectId fabric(String uid) {
+    return new RecordSubjectId(topology.subject(ScaleTopology.CONNECTOR).cluster(), uid);
   }
 
   private RecordPublicKey key() {

@@ -17,7 +17,7 @@ public final class NetworkPolicyGenerator {
   private static final int PODS_PER_NODE = 3;
   private static final long MAX_EVENT_MILLIS = 70_000;
 
-  private final Scenario base;
+  private final SimulationScenario base;
   private final SplittableRandom random;
   private final List<ScenarioEvent> events;
 
@@ -28,11 +28,11 @@ public final class NetworkPolicyGenerator {
   }
 
   /** Generates a scenario with network policies. The same seed produces the same scenario. */
-  public static Scenario scenario(long seed) {
+  public static SimulationScenario scenario(long seed) {
     return new NetworkPolicyGenerator(seed).generate();
   }
 
-  private Scenario generate() {
+  private SimulationScenario generate() {
     addPods();
     changePolicies(0, POLICY_COUNT);
     for (int i = 1 + random.nextInt(8); i > 0; i--) {

@@ -24,7 +24,7 @@ public final class ScenarioGenerator {
 
   private final SplittableRandom random;
   private final long seed;
-  private final List<SiteSpec> sites = new ArrayList<>();
+  private final List<ScenarioSiteSpec> sites = new ArrayList<>();
   private final List<ScenarioNode> members = new ArrayList<>();
   private final List<SortedSet<Integer>> communities = new ArrayList<>();
   private final List<ScenarioEvent> events = new ArrayList<>();
@@ -36,7 +36,7 @@ public final class ScenarioGenerator {
   }
 
   /** Generates a scenario with faults. The same seed always produces the same scenario. */
-  public static Scenario scenario(long seed) {
+  public static SimulationScenario scenario(long seed) {
     return new ScenarioGenerator(seed).generate();
   }
 
@@ -44,11 +44,11 @@ public final class ScenarioGenerator {
    * Generates a scenario without faults, in which only the desired state changes: Community
    * membership and pod CIDRs.
    */
-  public static Scenario faultFree(long seed) {
+  public static SimulationScenario faultFree(long seed) {
     return new ScenarioGenerator(seed).generateFaultFree();
   }
 
-  private Scenario generateFaultFree() {
+  private SimulationScenario generateFaultFree() {
     faultMillis = 60_000;
     addSitesAndNodes();
     addCommunities();
@@ -59,10 +59,10 @@ public final class ScenarioGenerator {
         4, at -> new ScenarioEvent.CommunityLeft(at, random.nextInt(communities.size()), edge()));
     var links = new LinkFaults(0, 1 + random.nextInt(60), 1 + random.nextInt(40), 0, 0, 0, 0);
     addCidrChanges();
-    return new Scenario(seed, sites, members, communities, links, events, faultMillis, 0);
+    return new SimulationScenario(seed, sites, members, communities, links, events, faultMillis, 0);
   }
 
-  private Scenario generate() {
+  private SimulationScenario generate() {
     faultMillis = 20_000 + random.nextLong(50_000);
     addSitesAndNodes();
     addCommunities();
@@ -87,17 +87,17 @@ public final class ScenarioGenerator {
     addStandbyConnectors();
     addEvents(3, at -> new ScenarioEvent.ChildSasRekeyed(at, node(), coinFlip()));
     addKubernetesFaults();
-    return new Scenario(
+    return new SimulationScenario(
         seed, sites, members, communities, links, events, faultMillis, recoveryLoss);
   }
 
   private void addSitesAndNodes() {
     int size = 2 + random.nextInt(9);
     int count = 1 + random.nextInt(Math.max(1, size - 1));
-    sites.add(new SiteSpec(0, false));
+    sites.add(new ScenarioSiteSpec(0, false));
     for (int site = 0; site < count; site++) {
       boolean nat = random.nextInt(3) != 0;
-      sites.add(new SiteSpec(nat ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
+      sites.add(new ScenarioSiteSpec(nat ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
     }
     members.add(new ScenarioNode(0, true, 0));
     for (int node = 1; node < size; node++) {

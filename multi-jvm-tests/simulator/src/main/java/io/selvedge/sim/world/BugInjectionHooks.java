@@ -3,9 +3,9 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.plan.IncrementalPlanner;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.node.ReplicaEffect;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.node.ReplicationEffect;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 import java.util.function.Function;
 
@@ -20,7 +20,7 @@ public interface BugInjectionHooks {
    * Returns the function with which a newly started node agent computes its desired host
    * configuration (plan) from its trusted records (view).
    */
-  default Function<View, Plan> planner(SimNode node) {
+  default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
     return new IncrementalPlanner(node.subject(), SimulatedFabric.DEFAULTS)::next;
   }
 
@@ -29,7 +29,7 @@ public interface BugInjectionHooks {
    * such as storing or sending a record. A test returns false to simulate a bug that skips the
    * action.
    */
-  default boolean executes(ReplicaEffect effect) {
+  default boolean executes(ReplicationEffect effect) {
     return true;
   }
 
@@ -38,7 +38,7 @@ public interface BugInjectionHooks {
    * simulated node performs them. A test reorders them to simulate a bug, such as sending a record
    * before storing it.
    */
-  default List<ReplicaEffect> order(List<ReplicaEffect> effects) {
+  default List<ReplicationEffect> order(List<ReplicationEffect> effects) {
     return effects;
   }
 

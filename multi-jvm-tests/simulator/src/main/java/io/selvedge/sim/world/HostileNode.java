@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
@@ -14,10 +14,10 @@ import io.selvedge.model.Payload.Endpoint;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.Payload.Revocation;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.OverlayPacket;
@@ -87,10 +87,11 @@ final class HostileNode {
       }
       case SELF_GRANT -> List.of(sign(node, node.subject(), version(), withAllCommunities(grant)));
       case OWN_COMMUNITY -> {
-        var all = new TreeSet<Subject>();
+        var all = new TreeSet<RecordSubjectId>();
         world.nodes().forEach(each -> all.add(each.subject()));
-        var subject = new Subject(SimAuthority.CLUSTER, "community:c0");
-        yield List.of(sign(node, subject, new Scope.OfCommunity("c0"), new Community("c0", all)));
+        var subject = new RecordSubjectId(SimAuthority.CLUSTER, "community:c0");
+        yield List.of(
+            sign(node, subject, new ReplicationScope.OfCommunity("c0"), new Community("c0", all)));
       }
       case FOREIGN_ENDPOINT ->
           List.of(sign(node, victim.subject(), version(), endpoint("203.0.113.9")));
@@ -102,16 +103,17 @@ final class HostileNode {
                   version(),
                   new ObservedNatEndpoint(IpAddress.parse("203.0.113.9"), 4500, false)));
       case FALSE_REVOCATION -> {
-        var subject = new Subject(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
+        var subject =
+            new RecordSubjectId(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
         var revocation = new Revocation(victim.signer().key(), "unauthorized revocation");
-        yield List.of(sign(node, subject, new Scope.Fabric(), revocation));
+        yield List.of(sign(node, subject, new ReplicationScope.Fabric(), revocation));
       }
       case LYING_ENDPOINT -> List.of(sign(node, node.subject(), version(), endpoint("10.244.1.1")));
       case FLOOD -> {
         var flood = new ArrayList<SignedRecord>();
         for (int i = 0; i < FLOOD_RECORDS; i++) {
-          var subject = new Subject(SimAuthority.CLUSTER, "flood-" + i);
-          flood.add(sign(node, subject, new Scope.Fabric(), endpoint("203.0.113.7")));
+          var subject = new RecordSubjectId(SimAuthority.CLUSTER, "flood-" + i);
+          flood.add(sign(node, subject, new ReplicationScope.Fabric(), endpoint("203.0.113.7")));
         }
         yield flood;
       }
@@ -123,13 +125,14 @@ final class HostileNode {
   }
 
   /** Signs a record in any scope with the node's key and the next version. */
-  private SignedRecord sign(SimNode node, Subject subject, Scope scope, Payload payload) {
+  private SignedRecord sign(
+      SimNode node, RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     return node.signer().sign(subject, scope, version(), payload);
   }
 
   private static SignedRecord sign(
-      SimNode node, Subject subject, RecordVersion version, Payload payload) {
-    return node.signer().sign(subject, new Scope.OfNode(subject), version, payload);
+      SimNode node, RecordSubjectId subject, RecordVersion version, Payload payload) {
+    return node.signer().sign(subject, new ReplicationScope.OfNode(subject), version, payload);
   }
 
   private static Endpoint endpoint(String address) {
@@ -154,7 +157,7 @@ final class HostileNode {
         grant.backbone(),
         grant.recordKey(),
         grant.ikeKey(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 
@@ -183,14 +186,14 @@ final class HostileNode {
             new TreeSet<>(),
             false,
             0,
-            AddressTranslation.NONE);
+            ClusterCidrTranslation.NONE);
     var records =
         List.of(
             cluster
                 .authoritySigner()
                 .sign(
                     ClusterSetAdmission.subject(SimCluster.name(0), cluster.name()),
-                    new Scope.ClusterSet(),
+                    new ReplicationScope.ClusterSet(),
                     version(),
                     admission),
             export(node, "kube-system", node.podCidr().address(5)),
@@ -224,7 +227,7 @@ final class HostileNode {
     return sign(
         connector,
         ExportedService.subject(cluster, spec.id()),
-        new Scope.OfExports(cluster),
+        new ReplicationScope.OfExports(cluster),
         export);
   }
 }

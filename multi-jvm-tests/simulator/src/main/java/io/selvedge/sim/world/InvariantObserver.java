@@ -4,13 +4,13 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.plan.Plan;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.node.ReplicaEffect;
+import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.service.TrustedExports;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.service.TrustedServiceExports;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 
 /**
@@ -46,25 +46,25 @@ public interface InvariantObserver {
    * Called when a node has derived a new view (its trusted state of the fabric) from its stored
    * records.
    */
-  default void onViewUpdated(SimNode node, View view) {}
+  default void onViewUpdated(SimNode node, TrustedFabricView view) {}
 
   /**
    * Called when a node has computed a plan (its desired host configuration) that differs from its
    * previous plan.
    */
-  default void onPlanned(SimNode node, Plan plan) {}
+  default void onPlanned(SimNode node, NodeNetworkPlan plan) {}
 
   /**
    * Called after a node's drivers have reported that a plan is applied. A faulty driver may have
    * reported this falsely.
    */
-  default void onPlanApplied(SimNode node, Plan plan) {}
+  default void onPlanApplied(SimNode node, NodeNetworkPlan plan) {}
 
   /** Called after a node has reconciled its tunnel paths with the given plan. */
-  default void onPathsReconciled(SimNode node, Plan pathPlan) {}
+  default void onPathsReconciled(SimNode node, NodeNetworkPlan pathPlan) {}
 
   /** Called after a node has reconciled its service rules with the given update. */
-  default void onServicesReconciled(SimNode node, NodeEffect.UpdateServices update) {}
+  default void onServicesReconciled(SimNode node, NodeAgentEffect.UpdateServices update) {}
 
   /**
    * Called after a service update has changed the data from which a node answers DNS queries.
@@ -72,14 +72,14 @@ public interface InvariantObserver {
    * @param facts the node's new DNS data
    */
   default void onDnsUpdated(
-      SimNode node, NodeEffect.UpdateServices update, ServiceDnsSnapshot facts) {}
+      SimNode node, NodeAgentEffect.UpdateServices update, ServiceDnsSnapshot facts) {}
 
   /**
    * Called after a node has processed a gossip datagram, with the resulting effects.
    *
    * @param from the number of the sending node, or a negative value if the sender is unknown
    */
-  default void onReceived(SimNode at, int from, List<ReplicaEffect> effects) {}
+  default void onReceived(SimNode at, int from, List<ReplicationEffect> effects) {}
 
   /** Called before a node sends a gossip datagram. */
   default void beforeSend(SimNode node, Bytes datagram) {}
@@ -88,5 +88,5 @@ public interface InvariantObserver {
   default void afterEvent() {}
 
   /** Called when the exported Services that a node trusts have changed. */
-  default void onExportsUpdated(SimNode node, TrustedExports exports) {}
+  default void onExportsUpdated(SimNode node, TrustedServiceExports exports) {}
 }

@@ -5,8 +5,8 @@ package io.selvedge.sim.world;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.Route;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.Route;
 import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIkeDaemon;
@@ -44,7 +44,7 @@ public final class PacketTracer {
   record Tunneled(SimIkeDaemon daemon, SimIkeSa sa) implements Egress {}
 
   /** The packet is encapsulated and sent to another connector. */
-  record Forwarded(IpResource.Encapsulation outer) implements Egress {
+  record Forwarded(KernelIpResource.Encapsulation outer) implements Egress {
     OverlayPacket encapsulate(OverlayPacket inner) {
       return new OverlayPacket(
           outer.source(),
@@ -85,7 +85,7 @@ public final class PacketTracer {
   }
 
   /** Returns the route into the overlay, unless the packet is for a direct tunnel. */
-  private static @Nullable Route overlayRoute(KernelTables tables, OverlayPacket packet) {
+  private static @Nullable Route overlayRoute(SimKernelTables tables, OverlayPacket packet) {
     var route = tables.overlay().route(packet, false);
     if (route == null || packet.isBetweenControlAddresses()) {
       return route;
@@ -337,7 +337,7 @@ public final class PacketTracer {
       return new Tunneled(host.relay(), relayed);
     }
     var path = tables.pathRules().contains(to.isV6()) ? tables.path(to) : null;
-    var forwarded = KernelTables.longestMatch(tables.forwarding(), to);
+    var forwarded = SimKernelTables.longestMatch(tables.forwarding(), to);
     if (forwarded != null
         && (decrypted
             || (path == null && forwarded.table() == HostNetworkSettings.FORWARDING_TABLE))) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.sim.host.InjectedFaults;
+import io.selvedge.sim.host.InjectedDriverFaults;
 import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioEvent.AddressChanged;
@@ -209,7 +209,7 @@ public final class ScenarioRunner {
 
   private void injectDriverFault(DriverFaulted event) {
     var host = world.nodes().get(event.node()).host();
-    InjectedFaults faults =
+    InjectedDriverFaults faults =
         switch (event.driver()) {
           case IP -> host.ip().faults();
           case FILTER -> host.filter().faults();

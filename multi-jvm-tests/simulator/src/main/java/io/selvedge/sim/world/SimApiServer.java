@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestJson;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.kubernetes.BulkDeletionLimit;
-import io.selvedge.intent.kubernetes.CachedObject;
+import io.selvedge.intent.kubernetes.CachedKubernetesObject;
 import io.selvedge.intent.kubernetes.IntentCache;
-import io.selvedge.intent.kubernetes.WatchUpdate;
+import io.selvedge.intent.kubernetes.KubernetesWatchUpdate;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.sim.scenario.ScenarioEvent;
@@ -49,10 +49,10 @@ final class SimApiServer {
   private final List<State> states = new ArrayList<>();
   private final IntentAssembler.Cache assemblies = new IntentAssembler.Cache();
   private final Map<IntentObjectKind, Long> storedVersions = new EnumMap<>(IntentObjectKind.class);
-  private SortedMap<Key, CachedObject> objects = new TreeMap<>();
+  private SortedMap<Key, CachedKubernetesObject> objects = new TreeMap<>();
   private long version = 1;
   private long storedVersion;
-  private LastGoodObjects lastGood = LastGoodObjects.EMPTY;
+  private LastGoodManifestObjects lastGood = LastGoodManifestObjects.EMPTY;
   private IntentCache cache = newCache();
 
   private record Key(IntentObjectKind kind, String name) implements Comparable<Key> {
@@ -62,7 +62,7 @@ final class SimApiServer {
     }
   }
 
-  private record State(long version, SortedMap<Key, CachedObject> objects) {}
+  private record State(long version, SortedMap<Key, CachedKubernetesObject> objects) {}
 
   /** Starts the watcher of a new authority process. */
   void restartWatcher(Instant now) {
@@ -87,7 +87,7 @@ final class SimApiServer {
               .filter(each -> each.getKey().kind() == kind)
               .map(Map.Entry::getValue)
               .toList();
-      cache.apply(kind, new WatchUpdate.FullList(version, listed), now);
+      cache.apply(kind, new KubernetesWatchUpdate.FullList(version, listed), now);
     }
     if (cache.isFullyAccepted()) {
       storedVersion = version;
@@ -111,15 +111,15 @@ final class SimApiServer {
     next.forEach((key, declared) -> {
       var before = objects.get(key);
       if (before == null || !before.declared().equals(declared)) {
-        var object = new CachedObject(key.name(), ++version, declared, "");
+        var object = new CachedKubernetesObject(key.name(), ++version, declared, "");
         objects.put(key, object);
-        cache.apply(key.kind(), new WatchUpdate.Changed(object), now);
+        cache.apply(key.kind(), new KubernetesWatchUpdate.Changed(object), now);
       }
     });
     for (var key : List.copyOf(objects.keySet())) {
       if (!next.containsKey(key)) {
         objects.remove(key);
-        cache.apply(key.kind(), new WatchUpdate.Deleted(key.name(), ++version), now);
+        cache.apply(key.kind(), new KubernetesWatchUpdate.Deleted(key.name(), ++version), now);
       }
     }
     states.add(new State(version, new TreeMap<>(objects)));
@@ -132,7 +132,7 @@ final class SimApiServer {
   PolicyIntent read() {
     var declared = (IntentSourceReadResult.Snapshot) cache.declared();
     var result = IntentAssembler.assemble("the simulator", declared, lastGood, assemblies);
-    if (!(result instanceof IntentResult.Loaded loaded)) {
+    if (!(result instanceof IntentLoadResult.Loaded loaded)) {
       throw new IllegalStateException("failed to assemble the intent: " + result.errors());
     }
     lastGood = loaded.good();
@@ -151,7 +151,7 @@ final class SimApiServer {
         .policies()
         .forEach((id, policy) -> {
           var declared =
-              new DeclaredObject.OfPolicy(policy, location(id), false, ManifestJson.EMPTY);
+              new DeclaredManifestObject.OfPolicy(policy, location(id), false, ManifestJson.EMPTY);
           all.put(new Key(declared.kind(), id), single(declared));
         });
     desired
@@ -160,14 +160,14 @@ final class SimApiServer {
             all.put(
                 new Key(IntentObjectKind.NAMESPACE, name),
                 single(
-                    new DeclaredObject.OfNamespace(
+                    new DeclaredManifestObject.OfNamespace(
                         name, location(name), labels, ManifestJson.EMPTY))));
     for (var node : desired.podsByNode().entrySet()) {
       for (var pod : node.getValue().values()) {
         all.put(
             new Key(IntentObjectKind.POD, pod.id()),
             single(
-                new DeclaredObject.OfPod(
+                new DeclaredManifestObject.OfPod(
                     pod, location(pod.id()), node.getKey(), ManifestJson.EMPTY)));
       }
     }
@@ -178,7 +178,7 @@ final class SimApiServer {
     return new SourceLocation("objects/" + name, 0, 0, "");
   }
 
-  private static IntentSourceReadResult.Snapshot single(DeclaredObject declared) {
+  private static IntentSourceReadResult.Snapshot single(DeclaredManifestObject declared) {
     return new IntentSourceReadResult.Snapshot(List.of(declared), List.of());
   }
 

@@ -8,22 +8,22 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.RecordSlot;
-import io.selvedge.model.Role;
+import io.selvedge.model.RecordSlotKey;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.net.SimUnderlay;
-import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.SimulationScenario;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,14 +50,14 @@ public final class SimAuthority {
   /** The prefix from which a member's nodes get a second pod CIDR. No admission includes it. */
   private static final Cidr UNADMITTED_CIDR = Cidr.parse("10.250.0.0/16");
 
-  private final Scenario scenario;
+  private final SimulationScenario scenario;
   private final SimUnderlay underlay;
   private final int cluster;
   private final InMemoryAuthority authority;
   private final InMemoryEntityClient entities;
   private final IntentReconciler reconciler;
   private final List<SignedRecord> history = new ArrayList<>();
-  private final TreeMap<RecordSlot, SignedRecord> published = new TreeMap<>();
+  private final TreeMap<RecordSlotKey, SignedRecord> published = new TreeMap<>();
   private final FakeSigner signatures;
   private final SimTrustRoot trustRoot;
   private final TreeMap<String, NodeIntent> nodes = new TreeMap<>();
@@ -71,7 +71,7 @@ public final class SimAuthority {
   private int eventsRead;
 
   SimAuthority(
-      Scenario scenario,
+      SimulationScenario scenario,
       SimUnderlay underlay,
       FakeSigner signatures,
       SimTrustRoot trustRoot,
@@ -101,9 +101,9 @@ public final class SimAuthority {
             connectors,
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
   }
 
@@ -115,9 +115,9 @@ public final class SimAuthority {
         connectors,
         new TreeSet<>(),
         null,
-        CloudNetwork.NONE,
+        CloudPodNetworkSettings.NONE,
         ConnectorPorts.DEFAULT,
-        FabricDns.DEFAULT,
+        FabricDnsSettings.DEFAULT,
         false);
   }
 
@@ -129,9 +129,11 @@ public final class SimAuthority {
     var roles =
         scenario.isConnector(node)
             ? drained.contains(node)
-                ? List.of(Role.CLOUD, Role.CONNECTOR, Role.DRAINING)
-                : List.of(Role.CLOUD, Role.CONNECTOR)
-            : scenario.isRelay(node) ? List.of(Role.EDGE, Role.RELAY) : List.of(Role.EDGE);
+                ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR, NodeRole.DRAINING)
+                : List.of(NodeRole.CLOUD, NodeRole.CONNECTOR)
+            : scenario.isRelay(node)
+                ? List.of(NodeRole.EDGE, NodeRole.RELAY)
+                : List.of(NodeRole.EDGE);
     nodes.put(
         name(node),
         new NodeIntent(
@@ -144,7 +146,7 @@ public final class SimAuthority {
             cidrs(scenario.podCidr(cluster).block(24, node).toString()),
             member.hasPublicAddress() ? List.<IpAddress>of(underlay.addressOf(node)) : List.of(),
             new TreeSet<>(),
-            CloudToEdgeAccess.PODS_ONLY,
+            CloudToEdgeAccessSettings.PODS_ONLY,
             0));
     keys.put(name(node), new NodeKeys(signatures.signer(node).key(), SimNode.ikeKey(node)));
   }
@@ -179,7 +181,7 @@ public final class SimAuthority {
                 pods,
                 now.publicAddresses(),
                 new TreeSet<>(),
-                CloudToEdgeAccess.PODS_ONLY,
+                CloudToEdgeAccessSettings.PODS_ONLY,
                 0));
   }
 

@@ -4,24 +4,24 @@ package io.selvedge.sim.world;
 
 import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.clusterset.ClusterSetRangeAssigner;
+import io.selvedge.authority.clusterset.ClusterSetRecordPresenceCheck;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.ClusterSetStateUpdater;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
-import io.selvedge.authority.clusterset.StoredClusterSetRecordCheck;
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -85,9 +85,9 @@ public final class SimCluster {
   }
 
   /** Returns the prefixes that the host has assigned to this cluster at its latest join. */
-  public AddressTranslation translation() {
+  public ClusterCidrTranslation translation() {
     var member = world.clusters().getFirst().state.members().get(name());
-    return member == null ? AddressTranslation.NONE : member.ranges().translation();
+    return member == null ? ClusterCidrTranslation.NONE : member.ranges().translation();
   }
 
   /** Returns the address at which the pods of this cluster reach a pod of any cluster. */
@@ -202,7 +202,7 @@ public final class SimCluster {
   }
 
   private Instant now() {
-    return Instant.ofEpochMilli(NodeClock.START_EPOCH_MILLIS + world.timeline().now());
+    return Instant.ofEpochMilli(SimNodeClock.START_EPOCH_MILLIS + world.timeline().now());
   }
 
   private void retryLater(Duration delay) {
@@ -233,7 +233,7 @@ public final class SimCluster {
     continueJoin(view);
     var missing =
         state.remoteRecords().stream()
-            .filter(record -> !StoredClusterSetRecordCheck.isStored(record, view))
+            .filter(record -> !ClusterSetRecordPresenceCheck.isStored(record, view))
             .toList();
     if (!missing.isEmpty()) {
       authorityNode().publish(missing);
@@ -244,12 +244,12 @@ public final class SimCluster {
   }
 
   /** Returns the view of the authority's node, or null until that node has loaded its records. */
-  private @Nullable View view() {
+  private @Nullable TrustedFabricView view() {
     var replica = authorityNode().replica();
     return replica == null || replica.view().settings() == null ? null : replica.view();
   }
 
-  private void continueJoin(View view) {
+  private void continueJoin(TrustedFabricView view) {
     var host = world.clusters().getFirst();
     var hostView = host.view();
     if (hostView == null) {
@@ -280,18 +280,19 @@ public final class SimCluster {
       var records =
           host.authority.published().stream()
               .filter(record ->
-                  record.scope() instanceof Scope.ClusterSet
-                      || record.scope() instanceof Scope.OfMemberCluster)
+                  record.scope() instanceof ReplicationScope.ClusterSet
+                      || record.scope() instanceof ReplicationScope.OfMemberCluster)
               .toList();
       state = state.with(new JoinedHostCluster(host.name(), host.root(), records, false));
       joinStep = JoinStep.NONE;
     }
   }
 
-  private ClusterSetRangeAssigner.ClusterAddresses side(View view) {
+  private ClusterSetRangeAssigner.ClusterAddresses side(TrustedFabricView view) {
     var settings = Objects.requireNonNull(view.settings()).payload();
     return new ClusterSetRangeAssigner.ClusterAddresses(
-        MemberClusterRanges.of(settings, declared()), RemoteCidrLimits.of(settings, declared()));
+        MemberClusterRanges.of(settings, declared()),
+        AllowedRemoteClusterCidrs.of(settings, declared()));
   }
 
   /** Returns the complete desired state, or null if the authority's node has no view. */

@@ -3,7 +3,7 @@
 package io.selvedge.sim.world;
 
 import io.selvedge.imports.DerivedServiceIpAllocator;
-import io.selvedge.imports.ImportPlanner;
+import io.selvedge.imports.MultiClusterServicePlanner;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Simulates the global Services of one cluster: a ClusterIP Service and a headless Service, which
  * select the same pods and also have a ServiceExport. The cluster declares them when its first pod
- * starts. The production {@link ImportPlanner} and {@link DerivedServiceIpAllocator} provide the
- * derived Services.
+ * starts. The production {@link MultiClusterServicePlanner} and {@link DerivedServiceIpAllocator}
+ * provide the derived Services.
  */
 public final class SimGlobalServices {
   public static final String NAMESPACE = "shop";
@@ -42,7 +42,7 @@ public final class SimGlobalServices {
 
   private final SimulatedFabric world;
   private final SortedMap<Integer, IpAddress> running = new TreeMap<>();
-  private final ImportPlanner imports = new ImportPlanner();
+  private final MultiClusterServicePlanner imports = new MultiClusterServicePlanner();
   private final DerivedServiceIpAllocator allocator = new DerivedServiceIpAllocator();
   private final Map<Integer, String> names = new HashMap<>();
   private @Nullable String stoppedName;

@@ -5,11 +5,11 @@ package io.selvedge.sim.world;
 import io.selvedge.driver.memory.MemoryServiceTable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.Conflist;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.IpResource;
-import io.selvedge.sim.host.CrashPoint;
-import io.selvedge.sim.host.InjectedFaults;
+import io.selvedge.plan.CniConflist;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.sim.host.CrashInjector;
+import io.selvedge.sim.host.InjectedDriverFaults;
 import io.selvedge.sim.host.SimKernelDriver;
 import io.selvedge.sim.ike.SimIkeDaemon;
 import java.util.List;
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
  * but not a reboot.
  */
 public final class SimHost {
-  private final SimKernelDriver<IpResource> ip;
-  private final SimKernelDriver<FilterResource> filter;
-  private final SimKernelDriver<Conflist> cni;
-  private final SimKernelDriver<IpResource> paths;
+  private final SimKernelDriver<KernelIpResource> ip;
+  private final SimKernelDriver<PacketFilterResource> filter;
+  private final SimKernelDriver<CniConflist> cni;
+  private final SimKernelDriver<KernelIpResource> paths;
   private final MemoryServiceTable services = new MemoryServiceTable();
-  private final InjectedFaults relayFaults;
-  private final InjectedFaults directFaults;
+  private final InjectedDriverFaults relayFaults;
+  private final InjectedDriverFaults directFaults;
   private final SimIkeDaemon relay;
   private final @Nullable SimIkeDaemon direct;
   private final @Nullable SimIkeDaemon endToEnd;
-  private @Nullable KernelTables tables;
+  private @Nullable SimKernelTables tables;
   private long tablesVersion = -1;
   private boolean on;
 
@@ -41,34 +41,34 @@ public final class SimHost {
    * @param direct the IKE daemon for direct tunnels, or null on a connector
    */
   SimHost(
-      CrashPoint crashPoint,
+      CrashInjector crashPoint,
       SimIkeDaemon relay,
       @Nullable SimIkeDaemon direct,
       @Nullable SimIkeDaemon endToEnd) {
-    this.ip = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
-    this.filter = new SimKernelDriver<>("nft", new InjectedFaults(crashPoint));
-    this.cni = new SimKernelDriver<>("cni", new InjectedFaults(crashPoint));
-    this.paths = new SimKernelDriver<>("ip", new InjectedFaults(crashPoint));
-    this.relayFaults = new InjectedFaults(crashPoint);
-    this.directFaults = new InjectedFaults(crashPoint);
+    this.ip = new SimKernelDriver<>("ip", new InjectedDriverFaults(crashPoint));
+    this.filter = new SimKernelDriver<>("nft", new InjectedDriverFaults(crashPoint));
+    this.cni = new SimKernelDriver<>("cni", new InjectedDriverFaults(crashPoint));
+    this.paths = new SimKernelDriver<>("ip", new InjectedDriverFaults(crashPoint));
+    this.relayFaults = new InjectedDriverFaults(crashPoint);
+    this.directFaults = new InjectedDriverFaults(crashPoint);
     this.relay = relay;
     this.direct = direct;
     this.endToEnd = endToEnd;
   }
 
-  public SimKernelDriver<IpResource> ip() {
+  public SimKernelDriver<KernelIpResource> ip() {
     return ip;
   }
 
-  public SimKernelDriver<FilterResource> filter() {
+  public SimKernelDriver<PacketFilterResource> filter() {
     return filter;
   }
 
-  public SimKernelDriver<Conflist> cni() {
+  public SimKernelDriver<CniConflist> cni() {
     return cni;
   }
 
-  public SimKernelDriver<IpResource> paths() {
+  public SimKernelDriver<KernelIpResource> paths() {
     return paths;
   }
 
@@ -88,11 +88,11 @@ public final class SimHost {
     return endToEnd;
   }
 
-  InjectedFaults relayFaults() {
+  InjectedDriverFaults relayFaults() {
     return relayFaults;
   }
 
-  InjectedFaults directFaults() {
+  InjectedDriverFaults directFaults() {
     return directFaults;
   }
 
@@ -133,12 +133,12 @@ public final class SimHost {
 
   /** Cancels all pending injected faults in the host's drivers. */
   void clearFaults() {
-    faults().forEach(InjectedFaults::clear);
+    faults().forEach(InjectedDriverFaults::clear);
   }
 
   /** Returns whether any driver reported success for a change that is still not fully applied. */
   public boolean hasFalseSuccess() {
-    return faults().anyMatch(InjectedFaults::hasFalseSuccess);
+    return faults().anyMatch(InjectedDriverFaults::hasFalseSuccess);
   }
 
   /**
@@ -146,10 +146,10 @@ public final class SimHost {
    * driver's state since.
    */
   public boolean hasUndetectedFault() {
-    return faults().anyMatch(InjectedFaults::hasUndetectedFault);
+    return faults().anyMatch(InjectedDriverFaults::hasUndetectedFault);
   }
 
-  private Stream<InjectedFaults> faults() {
+  private Stream<InjectedDriverFaults> faults() {
     return Stream.of(
         ip.faults(), filter.faults(), cni.faults(), paths.faults(), relayFaults, directFaults);
   }
@@ -176,11 +176,11 @@ public final class SimHost {
   }
 
   /** Returns a snapshot of the host's current routes and filter rules. */
-  public KernelTables tables() {
+  public SimKernelTables tables() {
     var cached = tables;
     long changes = kernelChanges();
     if (cached == null || tablesVersion != changes) {
-      cached = KernelTables.of(this);
+      cached = SimKernelTables.of(this);
       tables = cached;
       tablesVersion = changes;
     }

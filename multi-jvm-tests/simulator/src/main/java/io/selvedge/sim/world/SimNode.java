@@ -8,14 +8,14 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.sim.host.CrashPoint;
+import io.selvedge.sim.host.CrashInjector;
 import io.selvedge.sim.host.SimulatedCrash;
 import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.net.UdpEndpoint;
@@ -34,26 +34,27 @@ import org.jspecify.annotations.Nullable;
 public final class SimNode {
   private final SimulatedFabric world;
   private final int number;
-  private final Subject subject;
+  private final RecordSubjectId subject;
   private final Signer signer;
-  private final CrashPoint crashPoint = new CrashPoint();
-  private final NodeStore store;
-  private final SimPolicyHost policyHost = new SimPolicyHost(this);
-  private final NodeClock clock;
+  private final CrashInjector crashPoint = new CrashInjector();
+  private final SimNodeStorage store;
+  private final SimHostPolicyTable policyHost = new SimHostPolicyTable(this);
+  private final SimNodeClock clock;
   private final SplittableRandom random;
   private final SimHost host;
   private @Nullable List<SignedRecord> enrollment;
-  private @Nullable SimProcess process;
+  private @Nullable SimNodeAgentProcess process;
   private boolean rebootsWhenCrashed;
 
   SimNode(SimulatedFabric world, int number, Signer signer) {
     this.world = world;
     this.number = number;
-    this.subject = new Subject(SimCluster.name(world.scenario().clusterOf(number)), "u" + number);
+    this.subject =
+        new RecordSubjectId(SimCluster.name(world.scenario().clusterOf(number)), "u" + number);
     this.signer = signer;
-    this.clock = new NodeClock(world.timeline());
+    this.clock = new SimNodeClock(world.timeline());
     this.random = new SplittableRandom(world.scenario().seed() * 7_919 + number);
-    this.store = new NodeStore(new SplittableRandom(world.scenario().seed() * 7_907 + number));
+    this.store = new SimNodeStorage(new SplittableRandom(world.scenario().seed() * 7_907 + number));
     boolean connector = world.scenario().isConnector(number);
     var timeline = world.timeline();
     this.host =
@@ -79,7 +80,7 @@ public final class SimNode {
     return number;
   }
 
-  public Subject subject() {
+  public RecordSubjectId subject() {
     return subject;
   }
 
@@ -107,19 +108,19 @@ public final class SimNode {
     return host;
   }
 
-  public SimPolicyHost policyHost() {
+  public SimHostPolicyTable policyHost() {
     return policyHost;
   }
 
-  public NodeClock clock() {
+  public SimNodeClock clock() {
     return clock;
   }
 
-  NodeStore store() {
+  SimNodeStorage store() {
     return store;
   }
 
-  CrashPoint crashPoint() {
+  CrashInjector crashPoint() {
     return crashPoint;
   }
 
@@ -137,7 +138,7 @@ public final class SimNode {
   }
 
   /** Returns the running node agent, or null if it is not running. */
-  public @Nullable SimProcess process() {
+  public @Nullable SimNodeAgentProcess process() {
     return process;
   }
 
@@ -145,7 +146,7 @@ public final class SimNode {
    * Returns the node's record replica, or null if the agent is not running or the replica is
    * restarting after a disk failure.
    */
-  public @Nullable RecordReplica replica() {
+  public @Nullable RecordReplicationStateMachine replica() {
     return process == null ? null : process.replica();
   }
 
@@ -163,7 +164,7 @@ public final class SimNode {
       enrollment = known;
     }
     world.trace(number, () -> "node agent started");
-    var started = new SimProcess(this, known);
+    var started = new SimNodeAgentProcess(this, known);
     process = started;
     runCatchingCrash(started::start);
   }
@@ -279,11 +280,11 @@ public final class SimNode {
   }
 
   void podsChanged() {
-    later(100, () -> ifRunning(SimProcess::podsChanged));
+    later(100, () -> ifRunning(SimNodeAgentProcess::podsChanged));
   }
 
   void sandboxesChanged() {
-    later(1, () -> ifRunning(SimProcess::sandboxesChanged));
+    later(1, () -> ifRunning(SimNodeAgentProcess::sandboxesChanged));
   }
 
   void onIkeProbeReply(IkeEndpoint probe) {
@@ -298,7 +299,7 @@ public final class SimNode {
     ifRunning(running -> running.onLanAnnouncement(announcement));
   }
 
-  private void ifRunning(Consumer<SimProcess> action) {
+  private void ifRunning(Consumer<SimNodeAgentProcess> action) {
     var running = process;
     if (running != null) {
       runCatchingCrash(() -> action.accept(running));

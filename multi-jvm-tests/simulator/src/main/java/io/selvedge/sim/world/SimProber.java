@@ -8,7 +8,7 @@ import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.Prober;
 import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.paths.RemoteClusterProbeKind;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.KernelIpResource;
 import io.selvedge.sim.ike.OverlayPacket;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,8 +67,8 @@ final class SimProber implements Prober {
     this.source = source;
     this.kind =
         switch (tos) {
-          case IpResource.PROBE_TOS -> OverlayPacket.Kind.DIRECT_ECHO;
-          case IpResource.RELAY_PROBE_TOS -> OverlayPacket.Kind.RELAYED_ECHO;
+          case KernelIpResource.PROBE_TOS -> OverlayPacket.Kind.DIRECT_ECHO;
+          case KernelIpResource.RELAY_PROBE_TOS -> OverlayPacket.Kind.RELAYED_ECHO;
           default -> OverlayPacket.Kind.ECHO;
         };
     this.listener = listener;

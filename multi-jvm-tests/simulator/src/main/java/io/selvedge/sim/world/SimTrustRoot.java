@@ -4,9 +4,9 @@ package io.selvedge.sim.world;
 
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
@@ -23,8 +23,9 @@ record SimTrustRoot(RecordPublicKey root, Signer authority, SignedRecord bundle)
     var root = signatures.signer(ROOT_KEY_NUMBER + 2 * cluster);
     var authority = signatures.signer(AUTHORITY_KEY_NUMBER + 2 * cluster);
     var payload = new TrustBundle(List.of(authority.key()));
-    var subject = new Subject(SimCluster.name(cluster), "trust");
-    var bundle = root.sign(subject, new Scope.Fabric(), new RecordVersion(1, 1), payload);
+    var subject = new RecordSubjectId(SimCluster.name(cluster), "trust");
+    var bundle =
+        root.sign(subject, new ReplicationScope.Fabric(), new RecordVersion(1, 1), payload);
     signatures.register(bundle);
     return new SimTrustRoot(root.key(), authority, bundle);
   }

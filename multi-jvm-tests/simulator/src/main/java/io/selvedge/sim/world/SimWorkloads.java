@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.driver.PodSource;
+import io.selvedge.driver.RunningPodLister;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.plan.service.NodeUnknownEndpointTracker;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.plan.service.ServiceFrontend;
+import io.selvedge.plan.service.UnreachableNodeEndpointTracker;
 import io.selvedge.replication.record.DecodedRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,7 +44,7 @@ public final class SimWorkloads {
   private final SimulatedFabric world;
   private final SortedMap<Integer, Kubelet> kubelets = new TreeMap<>();
   private final SortedSet<Integer> services = new TreeSet<>();
-  private @Nullable NodeUnknownEndpointTracker outages;
+  private @Nullable UnreachableNodeEndpointTracker outages;
 
   /** The pods of one node by service, as they actually are and as the API server knows them. */
   private static final class Kubelet {
@@ -172,7 +172,7 @@ public final class SimWorkloads {
         .mapToLong(each ->
             Math.max(0, each.apiLostUntil - now)
                 + RETURN_SKEW_MILLIS
-                + NodeUnknownEndpointTracker.KUBELET_SYNC_MILLIS)
+                + UnreachableNodeEndpointTracker.KUBELET_SYNC_MILLIS)
         .max()
         .orElse(0);
   }
@@ -232,7 +232,7 @@ public final class SimWorkloads {
         .forEach(service -> start(node, service));
   }
 
-  PodSource.Snapshot podsOf(int node) {
+  RunningPodLister.Snapshot podsOf(int node) {
     var pods = new ArrayList<>(world.clusterOf(node).services().podsOf(node));
     for (int service : services) {
       var address = address(node, service);
@@ -246,7 +246,7 @@ public final class SimWorkloads {
                 RunningPod.Readiness.UNKNOWN));
       }
     }
-    return new PodSource.Snapshot("the simulator", pods);
+    return new RunningPodLister.Snapshot("the simulator", pods);
   }
 
   private void report() {
@@ -281,8 +281,8 @@ public final class SimWorkloads {
   }
 
   /** Returns the tracker of an authority that has just started. */
-  private NodeUnknownEndpointTracker resumedTracker() {
-    var tracker = new NodeUnknownEndpointTracker();
+  private UnreachableNodeEndpointTracker resumedTracker() {
+    var tracker = new UnreachableNodeEndpointTracker();
     for (var record : world.simAuthority().published()) {
       if (record.decode().map(DecodedRecord::payload).orElse(null) instanceof ServiceSpec part) {
         tracker.resume(part);

@@ -14,7 +14,7 @@ import io.selvedge.sim.net.LinkFaults;
 import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.net.UdpEndpoint;
 import io.selvedge.sim.net.VirtualTimeScheduler;
-import io.selvedge.sim.scenario.Scenario;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class SimulatedFabric {
   private static final int MAX_TRACKED_PACKETS = 10_000;
 
   private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
-  private final Scenario scenario;
+  private final SimulationScenario scenario;
   private final BugInjectionHooks code;
   private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
   private final SimUnderlay underlay;
@@ -67,13 +67,13 @@ public final class SimulatedFabric {
 
   private final PacketTracer packetTracer;
   private final SimWorkloads workloads = new SimWorkloads(this);
-  private final SimPolicies policies;
+  private final SimPolicyChangeGenerator policies;
   private final EventTrace trace;
   private final SplittableRandom random;
   private LinkFaults links = LinkFaults.NONE;
   private InvariantObserver observer = InvariantObserver.NONE;
 
-  public SimulatedFabric(Scenario scenario, BugInjectionHooks code, EventTrace trace) {
+  public SimulatedFabric(SimulationScenario scenario, BugInjectionHooks code, EventTrace trace) {
     this.scenario = scenario;
     this.code = code;
     this.trace = trace;
@@ -99,7 +99,7 @@ public final class SimulatedFabric {
     packetTracer =
         new PacketTracer(nodes.stream().map(SimNode::host).toList(), scenario::clusterOf);
     links(scenario.links());
-    policies = new SimPolicies(this);
+    policies = new SimPolicyChangeGenerator(this);
     clusters.forEach(SimCluster::start);
     policies.start();
   }
@@ -113,7 +113,7 @@ public final class SimulatedFabric {
     return observer;
   }
 
-  public Scenario scenario() {
+  public SimulationScenario scenario() {
     return scenario;
   }
 
@@ -155,7 +155,7 @@ public final class SimulatedFabric {
     return workloads;
   }
 
-  public SimPolicies policies() {
+  public SimPolicyChangeGenerator policies() {
     return policies;
   }
 

@@ -5,10 +5,10 @@ package io.selvedge.sim.check;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
@@ -88,13 +88,13 @@ class RollingUpdateSimulation {
    * Returns a scenario with two edges per site behind NAT, so that each Community has both direct
    * and relayed paths.
    */
-  private static Scenario scenario() {
-    var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
+  private static SimulationScenario scenario() {
+    var sites = new ArrayList<>(List.of(new ScenarioSiteSpec(0, false)));
     var members = new ArrayList<>(List.of(new ScenarioNode(0, true, 0)));
     var communities = new ArrayList<SortedSet<Integer>>();
     for (int edge = 0; edge < EDGES; edge++) {
       if (edge % 2 == 0) {
-        sites.add(new SiteSpec(60_000, true));
+        sites.add(new ScenarioSiteSpec(60_000, true));
       }
       if (edge % COMMUNITY_SIZE == 0) {
         communities.add(new TreeSet<>());
@@ -110,6 +110,6 @@ class RollingUpdateSimulation {
               new ScenarioEvent.NodeCrashed(restartAt, node, 1, false),
               new ScenarioEvent.NodeStarted(restartAt + DOWNTIME_MILLIS, node)));
     }
-    return new Scenario(1, sites, members, communities, LinkFaults.NONE, events, 0, 0);
+    return new SimulationScenario(1, sites, members, communities, LinkFaults.NONE, events, 0, 0);
   }
 }

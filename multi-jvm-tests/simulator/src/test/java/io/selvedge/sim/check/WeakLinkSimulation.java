@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.sim.link.LinkProfile;
 import io.selvedge.sim.net.LinkFaults;
-import io.selvedge.sim.scenario.Scenario;
 import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.scenario.ScenarioNode;
-import io.selvedge.sim.scenario.SiteSpec;
+import io.selvedge.sim.scenario.ScenarioSiteSpec;
+import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.sim.world.BugInjectionHooks;
 import io.selvedge.sim.world.EventTrace;
 import io.selvedge.sim.world.PacketVerdict;
@@ -30,9 +30,12 @@ class WeakLinkSimulation {
   @ValueSource(strings = {"4g", "satellite", "delay=700ms loss=2%"})
   void keepsDirectPaths(String profile) {
     var scenario =
-        new Scenario(
+        new SimulationScenario(
             1,
-            List.of(new SiteSpec(0, false), new SiteSpec(60_000, true), new SiteSpec(0, false)),
+            List.of(
+                new ScenarioSiteSpec(0, false),
+                new ScenarioSiteSpec(60_000, true),
+                new ScenarioSiteSpec(0, false)),
             List.of(
                 new ScenarioNode(0, true, 0),
                 new ScenarioNode(1, false, 0),

@@ -4,7 +4,7 @@ package io.selvedge.testkit.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.selvedge.testkit.runner.TestEvent.Kind;
+import io.selvedge.testkit.runner.TestProgressEvent.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ final class TestJvm implements AutoCloseable {
   private final Path module;
   private final Path logs;
   private final Process process;
-  private final BlockingQueue<TestEvent> events = new LinkedBlockingQueue<>();
+  private final BlockingQueue<TestProgressEvent> events = new LinkedBlockingQueue<>();
   private final Thread reader;
   private volatile String currentClass;
 
@@ -68,7 +68,7 @@ final class TestJvm implements AutoCloseable {
    *
    * @return whether nothing failed; otherwise the JVM must not be used again
    */
-  boolean run(TestJob job, Duration timeout, Consumer<TestEvent> listener)
+  boolean run(TestJob job, Duration timeout, Consumer<TestProgressEvent> listener)
       throws IOException, InterruptedException {
     currentClass = job.name();
     process.outputWriter(UTF_8).append(String.join(" ", job.selectors())).append('\n').flush();
@@ -92,13 +92,13 @@ final class TestJvm implements AutoCloseable {
     return fail(job, message, listener);
   }
 
-  private boolean fail(TestJob job, String reason, Consumer<TestEvent> listener) {
-    listener.accept(new TestEvent(Kind.FAILED, currentClass, "", reason));
+  private boolean fail(TestJob job, String reason, Consumer<TestProgressEvent> listener) {
+    listener.accept(new TestProgressEvent(Kind.FAILED, currentClass, "", reason));
     job.selectors().stream()
         .map(TestJob::simpleName)
         .dropWhile(name -> !name.equals(currentClass))
         .filter(name -> !name.equals(currentClass))
-        .map(name -> new TestEvent(Kind.SKIPPED, name, "", currentClass + " ended its JVM"))
+        .map(name -> new TestProgressEvent(Kind.SKIPPED, name, "", currentClass + " ended its JVM"))
         .forEach(listener);
     return false;
   }
@@ -106,8 +106,8 @@ final class TestJvm implements AutoCloseable {
   private void readOutput() {
     try (var output = process.inputReader(UTF_8)) {
       for (String line; (line = output.readLine()) != null; ) {
-        var event = TestEvent.decode(line);
-        var text = TestEvent.outputOf(line);
+        var event = TestProgressEvent.decode(line);
+        var text = TestProgressEvent.outputOf(line);
         if (event.isEmpty() || !text.isEmpty()) {
           var log = logs.resolve(currentClass + ".log");
           Files.writeString(log, text + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
@@ -119,7 +119,8 @@ final class TestJvm implements AutoCloseable {
       }
     } catch (IOException failed) {
       events.add(
-          new TestEvent(Kind.FAILED, currentClass, "", "failed to save the output: " + failed));
+          new TestProgressEvent(
+              Kind.FAILED, currentClass, "", "failed to save the output: " + failed));
       process.destroy();
     }
   }

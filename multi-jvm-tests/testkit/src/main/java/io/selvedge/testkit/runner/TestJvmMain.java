@@ -4,7 +4,7 @@ package io.selvedge.testkit.runner;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.selvedge.testkit.runner.TestEvent.Kind;
+import io.selvedge.testkit.runner.TestProgressEvent.Kind;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -33,7 +33,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
  * The main class of a {@link TestJvm}. It reads the selectors of one job from each line of standard
- * input, runs them with JUnit, and writes {@link TestEvent}s to standard output.
+ * input, runs them with JUnit, and writes {@link TestProgressEvent}s to standard output.
  */
 final class TestJvmMain implements TestExecutionListener {
   private static final FileOutputStream EVENTS = new FileOutputStream(FileDescriptor.out);
@@ -94,10 +94,10 @@ final class TestJvmMain implements TestExecutionListener {
               .build());
     } catch (RuntimeException | Error failed) {
       failed.printStackTrace(System.out);
-      send(new TestEvent(Kind.FAILED, firstClass, "", describe(failed)));
+      send(new TestProgressEvent(Kind.FAILED, firstClass, "", describe(failed)));
     }
     busy = false;
-    send(new TestEvent(Kind.JOB_FINISHED, firstClass, "", ""));
+    send(new TestProgressEvent(Kind.JOB_FINISHED, firstClass, "", ""));
   }
 
   private static boolean isSelected(TestDescriptor test, List<String> selectors) {
@@ -162,10 +162,10 @@ final class TestJvmMain implements TestExecutionListener {
         testClass = TestJob.simpleName(each.getClassName());
       }
     }
-    send(new TestEvent(kind, testClass, method, detail));
+    send(new TestProgressEvent(kind, testClass, method, detail));
   }
 
-  private static void send(TestEvent event) {
+  private static void send(TestProgressEvent event) {
     try {
       synchronized (System.out) { // so that the event does not split a line of a test
         EVENTS.write((event.encode() + "\n").getBytes(UTF_8));

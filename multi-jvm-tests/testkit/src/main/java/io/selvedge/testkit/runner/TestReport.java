@@ -23,14 +23,14 @@ final class TestReport {
 
   private final Map<String, Duration> started = new LinkedHashMap<>();
   private final Map<String, Duration> durations = new TreeMap<>();
-  private final Map<String, List<TestEvent>> failures = new LinkedHashMap<>();
+  private final Map<String, List<TestProgressEvent>> failures = new LinkedHashMap<>();
   private final Map<String, Set<String>> skippedByReason = new TreeMap<>();
   private int passed;
   private int failed;
   private int skipped;
 
   /** Records an event that happened at the given time since the start of the run. */
-  synchronized void add(TestEvent event, Duration now) {
+  synchronized void add(TestProgressEvent event, Duration now) {
     var name = event.testClass();
     switch (event.kind()) {
       case CLASS_STARTED -> started.put(name, now);

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.testkit.runner;
 
-import io.selvedge.testkit.runner.TestEvent.Kind;
+import io.selvedge.testkit.runner.TestProgressEvent.Kind;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ final class TestRunner {
     // Two slots per core, because tests spend about half of their time waiting.
     int slots = Math.min(MAX_SLOTS, 2 * Runtime.getRuntime().availableProcessors());
     var pool =
-        new TestPool(
+        new ParallelTestExecutor(
             new TestScheduler(jobs, slots),
             job -> jvmOptions(job, properties),
             LOGS,

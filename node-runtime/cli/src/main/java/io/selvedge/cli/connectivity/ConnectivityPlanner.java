@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
-import io.selvedge.cli.connectivity.ConnectivityPlan.TestedPath;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
+import io.selvedge.cli.connectivity.ConnectivityTestPlan.TestedPath;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ final class ConnectivityPlanner {
   private final List<TestNode> cloud;
   private final Set<TestNode> selected = new HashSet<>();
   private final List<TestedPath> paths = new ArrayList<>();
-  private final List<CheckResult> known = new ArrayList<>();
+  private final List<ConnectivityCheckResult> known = new ArrayList<>();
 
   private ConnectivityPlanner(
       ConnectivityTestInputs local,
@@ -63,7 +63,7 @@ final class ConnectivityPlanner {
    * @param nodes the only nodes of the local cluster to use, each of which is tested; if empty, the
    *     planner selects the nodes
    */
-  static ConnectivityPlan plan(
+  static ConnectivityTestPlan plan(
       ConnectivityTestInputs local,
       @Nullable ConnectivityTestInputs remote,
       Set<ConnectivityTestKind> tests,
@@ -98,9 +98,9 @@ final class ConnectivityPlanner {
     }
   }
 
-  private ConnectivityPlan coverAllKinds() {
+  private ConnectivityTestPlan coverAllKinds() {
     var tunnels = pairsByTunnel();
-    for (var kind : PathKind.values()) {
+    for (var kind : PodToPodPathKind.values()) {
       if (tests.stream().anyMatch(kind::supports)) {
         candidates(kind, tunnels)
             .min(Comparator.comparingInt(this::cost))
@@ -122,7 +122,7 @@ final class ConnectivityPlanner {
       local.clusters().forEach(this::reportConnectorPath);
     }
     paths.sort(Comparator.comparing(TestedPath::kind));
-    return new ConnectivityPlan(paths, known);
+    return new ConnectivityTestPlan(paths, known);
   }
 
   /** Prevents the checks between cloud pods from passing a fabric whose edges are all down. */
@@ -131,11 +131,11 @@ final class ConnectivityPlanner {
         "no edge can run test pods; %s cannot, because %s"
             .formatted(edge, local.unavailable().get(edge));
     for (var test : tests) {
-      if (PathKind.CONNECTOR_EDGE.supports(test)) {
+      if (PodToPodPathKind.CONNECTOR_EDGE.supports(test)) {
         known.add(
-            new CheckResult(
+            new ConnectivityCheckResult(
                 test,
-                PathKind.CONNECTOR_EDGE,
+                PodToPodPathKind.CONNECTOR_EDGE,
                 connectorName(),
                 edge,
                 "test pods",
@@ -149,7 +149,8 @@ final class ConnectivityPlanner {
     return path.from().equals(host) && !path.to().equals(host) && !path.kind().isForbidden();
   }
 
-  private Stream<NodePair> candidates(PathKind kind, Map<PathKind, Set<NodePair>> tunnels) {
+  private Stream<NodePair> candidates(
+      PodToPodPathKind kind, Map<PodToPodPathKind, Set<NodePair>> tunnels) {
     var open = filter(edges, edge -> !edge.isolated());
     var gateways = filter(cloud, this::reachesEdges);
     return switch (kind) {
@@ -207,9 +208,9 @@ final class ConnectivityPlanner {
   }
 
   /** Groups the pairs of nodes that may communicate by the state of their tunnel. */
-  private Map<PathKind, Set<NodePair>> pairsByTunnel() {
+  private Map<PodToPodPathKind, Set<NodePair>> pairsByTunnel() {
     var byName = hosts.stream().collect(Collectors.toMap(TestNode::name, host -> host));
-    var pairs = new HashMap<PathKind, Set<NodePair>>();
+    var pairs = new HashMap<PodToPodPathKind, Set<NodePair>>();
     var reported = new HashSet<Set<String>>();
     for (var tunnel : local.tunnels()) {
       var low = byName.get(tunnel.low());
@@ -221,11 +222,11 @@ final class ConnectivityPlanner {
       boolean lan = tunnel.onLan() || low.site().equals(high.site());
       var kind =
           switch (tunnel.state()) {
-            case "established" -> lan ? PathKind.LAN : PathKind.DIRECT;
-            case "relayed" -> PathKind.RELAYED;
-            default -> PathKind.UNHEALTHY_TUNNEL;
+            case "established" -> lan ? PodToPodPathKind.LAN : PodToPodPathKind.DIRECT;
+            case "relayed" -> PodToPodPathKind.RELAYED;
+            default -> PodToPodPathKind.UNHEALTHY_TUNNEL;
           };
-      if (kind == PathKind.UNHEALTHY_TUNNEL || (low.isEdge() && high.isEdge())) {
+      if (kind == PodToPodPathKind.UNHEALTHY_TUNNEL || (low.isEdge() && high.isEdge())) {
         pairs.computeIfAbsent(kind, _ -> new LinkedHashSet<>()).add(new NodePair(low, high));
       }
     }
@@ -236,7 +237,7 @@ final class ConnectivityPlanner {
         var previous = previousMember.put(community, edge);
         if (previous != null && !reported.contains(Set.of(previous.name(), edge.name()))) {
           pairs
-              .computeIfAbsent(PathKind.UNHEALTHY_TUNNEL, _ -> new LinkedHashSet<>())
+              .computeIfAbsent(PodToPodPathKind.UNHEALTHY_TUNNEL, _ -> new LinkedHashSet<>())
               .add(new NodePair(previous, edge));
         }
       }
@@ -266,21 +267,21 @@ final class ConnectivityPlanner {
         .orElse(allowed.isEmpty() ? host : allowed.getFirst());
   }
 
-  private static PathKind kindBetween(
-      TestNode peer, TestNode host, Map<PathKind, Set<NodePair>> tunnels) {
+  private static PodToPodPathKind kindBetween(
+      TestNode peer, TestNode host, Map<PodToPodPathKind, Set<NodePair>> tunnels) {
     if (peer.equals(host)) {
-      return host.isEdge() ? PathKind.SAME_EDGE : PathKind.SAME_CLOUD_NODE;
+      return host.isEdge() ? PodToPodPathKind.SAME_EDGE : PodToPodPathKind.SAME_CLOUD_NODE;
     }
     if (peer.isEdge() != host.isEdge()) {
       return peer.isConnector() || host.isConnector()
-          ? PathKind.CONNECTOR_EDGE
-          : PathKind.AGENT_EDGE;
+          ? PodToPodPathKind.CONNECTOR_EDGE
+          : PodToPodPathKind.AGENT_EDGE;
     }
     var both = Set.of(new NodePair(peer, host), new NodePair(host, peer));
-    return Stream.of(PathKind.LAN, PathKind.DIRECT, PathKind.RELAYED)
+    return Stream.of(PodToPodPathKind.LAN, PodToPodPathKind.DIRECT, PodToPodPathKind.RELAYED)
         .filter(kind -> !Collections.disjoint(tunnels.getOrDefault(kind, Set.of()), both))
         .findFirst()
-        .orElse(host.isEdge() ? PathKind.UNHEALTHY_TUNNEL : PathKind.CLOUD_CLOUD);
+        .orElse(host.isEdge() ? PodToPodPathKind.UNHEALTHY_TUNNEL : PodToPodPathKind.CLOUD_CLOUD);
   }
 
   /** Prefers selected nodes, and leaves edges with a TCP tunnel to their own kind of path. */
@@ -298,18 +299,18 @@ final class ConnectivityPlanner {
         .toList();
   }
 
-  private void add(PathKind kind, NodePair pair) {
+  private void add(PodToPodPathKind kind, NodePair pair) {
     addDirection(kind, pair.first(), pair.second());
     addDirection(kind, pair.second(), pair.first());
   }
 
-  private void addDirection(PathKind kind, TestNode from, TestNode to) {
+  private void addDirection(PodToPodPathKind kind, TestNode from, TestNode to) {
     var supported = EnumSet.copyOf(tests);
     supported.removeIf(test -> !kind.supports(test));
     var obstacle = local.policyObstacle(to);
     if (!obstacle.isEmpty() && supported.remove(ConnectivityTestKind.POLICY)) {
       var skipped =
-          new CheckResult(
+          new ConnectivityCheckResult(
               ConnectivityTestKind.POLICY,
               kind,
               from.label(),
@@ -331,14 +332,15 @@ final class ConnectivityPlanner {
     }
   }
 
-  private void skip(PathKind kind) {
+  private void skip(PodToPodPathKind kind) {
     var reason = kind.absence();
     if (kind.crossesClusters() && remote == null) {
       reason =
           local.clusters().isEmpty()
               ? "the cluster is not in a cluster set"
               : "pods in another cluster are tested only with --remote-context";
-    } else if (kind == PathKind.CONNECTOR_EDGE && !cloud.stream().allMatch(this::reachesEdges)) {
+    } else if (kind == PodToPodPathKind.CONNECTOR_EDGE
+        && !cloud.stream().allMatch(this::reachesEdges)) {
       reason = "with Calico and several connectors, a connector's pods do not reach every edge";
     } else if (restricted || !local.unavailable().isEmpty()) {
       reason =
@@ -346,7 +348,7 @@ final class ConnectivityPlanner {
     }
     for (var test : tests) {
       if (kind.supports(test)) {
-        known.add(new CheckResult(test, kind, "", "", "", Outcome.SKIPPED, reason));
+        known.add(new ConnectivityCheckResult(test, kind, "", "", "", Outcome.SKIPPED, reason));
       }
     }
   }
@@ -367,9 +369,9 @@ final class ConnectivityPlanner {
             : "the connectors report the path as %s%s"
                 .formatted(peer.state(), peer.problem().isEmpty() ? "" : ": " + peer.problem());
     known.add(
-        new CheckResult(
+        new ConnectivityCheckResult(
             ConnectivityTestKind.POD,
-            PathKind.CROSS_CLUSTER,
+            PodToPodPathKind.CROSS_CLUSTER,
             connectorName(),
             peer.name() + ".connector",
             "tunnel between the connectors",

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.connectivity;
 
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.cli.support.TextTable;
 import java.time.Duration;
@@ -22,11 +22,14 @@ import java.util.stream.Stream;
  * @param program the start of a suggested command, including the options that select the cluster
  */
 record ConnectivityReportFormatter(
-    List<CheckResult> results, Map<String, String> unavailable, String program, Duration duration) {
+    List<ConnectivityCheckResult> results,
+    Map<String, String> unavailable,
+    String program,
+    Duration duration) {
   private static final int MAX_LISTED_NODES = 5;
 
   ConnectivityReportFormatter {
-    results = results.stream().sorted(Comparator.comparing(CheckResult::path)).toList();
+    results = results.stream().sorted(Comparator.comparing(ConnectivityCheckResult::path)).toList();
   }
 
   /** Returns whether no check failed. A run in which every check was skipped does not pass. */
@@ -35,7 +38,7 @@ record ConnectivityReportFormatter(
   }
 
   String text() {
-    var tests = results.stream().map(CheckResult::test).distinct().sorted().toList();
+    var tests = results.stream().map(ConnectivityCheckResult::test).distinct().sorted().toList();
     var header = new ArrayList<>(List.of("PATH", "FROM", "TO"));
     tests.forEach(test -> header.add(test.name()));
     var table = new TextTable(header.toArray(String[]::new));
@@ -55,16 +58,19 @@ record ConnectivityReportFormatter(
         .collect(Collectors.joining("\n"));
   }
 
-  private static String cell(List<CheckResult> row, ConnectivityTestKind test) {
+  private static String cell(List<ConnectivityCheckResult> row, ConnectivityTestKind test) {
     var outcomes =
-        row.stream().filter(each -> each.test() == test).map(CheckResult::outcome).toList();
+        row.stream()
+            .filter(each -> each.test() == test)
+            .map(ConnectivityCheckResult::outcome)
+            .toList();
     if (outcomes.contains(Outcome.FAILED)) {
       return "FAILED";
     }
     return outcomes.stream().sorted().findFirst().map(Outcome::toString).orElse("-");
   }
 
-  private String failures(List<CheckResult> row) {
+  private String failures(List<ConnectivityCheckResult> row) {
     var failed = row.stream().filter(each -> each.outcome() == Outcome.FAILED).toList();
     if (failed.isEmpty()) {
       return "";
@@ -72,7 +78,7 @@ record ConnectivityReportFormatter(
     var first = failed.getFirst();
     var text =
         new StringBuilder("! %s to %s (%s):\n".formatted(first.from(), first.to(), first.path()));
-    group(failed, CheckResult::message)
+    group(failed, ConnectivityCheckResult::message)
         .forEach((message, same) ->
             text.append(
                 "  - %s: %s%s: %s\n"
@@ -86,7 +92,7 @@ record ConnectivityReportFormatter(
 
   private String skipped() {
     var text = new StringBuilder();
-    group(skippedChecks(), CheckResult::message)
+    group(skippedChecks(), ConnectivityCheckResult::message)
         .forEach((reason, same) ->
             text.append(
                 "skipped %s: %s\n"
@@ -109,7 +115,7 @@ record ConnectivityReportFormatter(
   }
 
   /** Omits the kinds of path that the cluster lacks, unless the output is wide. */
-  private List<CheckResult> skippedChecks() {
+  private List<ConnectivityCheckResult> skippedChecks() {
     return results.stream()
         .filter(each -> each.outcome() == Outcome.SKIPPED)
         .filter(each ->
@@ -117,7 +123,7 @@ record ConnectivityReportFormatter(
         .toList();
   }
 
-  private static String skippedSubject(CheckResult result) {
+  private static String skippedSubject(ConnectivityCheckResult result) {
     return result.from().isEmpty()
         ? result.path().toString()
         : result.test() + " to " + result.to();
@@ -154,7 +160,7 @@ record ConnectivityReportFormatter(
    */
   record Check(
       ConnectivityTestKind test,
-      PathKind path,
+      PodToPodPathKind path,
       String from,
       String to,
       String check,
@@ -216,7 +222,7 @@ record ConnectivityReportFormatter(
   }
 
   /** Returns the command that diagnoses a failure. A single node has no path to explain. */
-  private String whyNot(CheckResult result) {
+  private String whyNot(ConnectivityCheckResult result) {
     return result.from().equals(result.to())
         ? program + " doctor"
         : "%s why-not %s %s".formatted(program, result.from(), result.to());
@@ -226,8 +232,8 @@ record ConnectivityReportFormatter(
     return results.stream().filter(result -> result.outcome() == outcome).count();
   }
 
-  private static <K> Map<K, List<CheckResult>> group(
-      List<CheckResult> all, Function<CheckResult, K> key) {
+  private static <K> Map<K, List<ConnectivityCheckResult>> group(
+      List<ConnectivityCheckResult> all, Function<ConnectivityCheckResult, K> key) {
     return all.stream()
         .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()));
   }

@@ -3,10 +3,10 @@
 package io.selvedge.cli.connectivity;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityProbeCheck.ClientPodRound;
+import io.selvedge.cli.connectivity.ConnectivityProbeCheck.Probe;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
-import io.selvedge.cli.connectivity.ProbeCheck.ClientPodRound;
-import io.selvedge.cli.connectivity.ProbeCheck.Probe;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.IOException;
@@ -46,20 +46,20 @@ final class ConnectivityTestRunner {
 
   private record PodRef(TestNode host, String name) {}
 
-  private final ConnectivityPlan plan;
+  private final ConnectivityTestPlan plan;
   private final Duration timeout;
   private final LongSupplier nanoClock;
   private final Consumer<String> progress;
   private final long deadline;
-  private final Map<String, ConnectivityNamespace> namespaces = new LinkedHashMap<>();
+  private final Map<String, ConnectivityTestNamespace> namespaces = new LinkedHashMap<>();
   private final Map<String, List<String>> pullSecrets = new HashMap<>();
-  private final Map<TestNode, ProbeCheck.EchoServer> servers = new HashMap<>();
+  private final Map<TestNode, ConnectivityProbeCheck.EchoServer> servers = new HashMap<>();
   private final Map<TestNode, String> startFailures = new HashMap<>();
-  private final Map<Probe, ProbeCheck.ProbeResult> answers = new HashMap<>();
+  private final Map<Probe, ConnectivityProbeCheck.ProbeResult> answers = new HashMap<>();
   private int clientCount;
 
   ConnectivityTestRunner(
-      ConnectivityPlan plan,
+      ConnectivityTestPlan plan,
       List<TargetCluster> targets,
       Duration timeout,
       LongSupplier nanoClock,
@@ -72,13 +72,13 @@ final class ConnectivityTestRunner {
     for (var target : targets) {
       var name = target.facts().name();
       if (plan.hosts().stream().anyMatch(host -> host.cluster().equals(name))) {
-        namespaces.put(name, new ConnectivityNamespace(target.client(), nanoClock, progress));
+        namespaces.put(name, new ConnectivityTestNamespace(target.client(), nanoClock, progress));
         pullSecrets.put(name, target.facts().pullSecrets());
       }
     }
   }
 
-  List<CheckResult> run() throws IOException {
+  List<ConnectivityCheckResult> run() throws IOException {
     var cleanup = new Thread(this::abort, "connectivity-cleanup");
     Runtime.getRuntime().addShutdownHook(cleanup);
     try {
@@ -87,13 +87,13 @@ final class ConnectivityTestRunner {
       }
       startServers();
       var results = runChecks();
-      namespaces.values().forEach(ConnectivityNamespace::deleteAbandoned);
+      namespaces.values().forEach(ConnectivityTestNamespace::deleteAbandoned);
       return results;
     } finally {
       namespaces.values().stream()
-          .filter(ConnectivityNamespace::delete)
+          .filter(ConnectivityTestNamespace::delete)
           .toList()
-          .forEach(ConnectivityNamespace::awaitDeletion);
+          .forEach(ConnectivityTestNamespace::awaitDeletion);
       try {
         Runtime.getRuntime().removeShutdownHook(cleanup);
       } catch (IllegalStateException shuttingDown) {
@@ -105,7 +105,7 @@ final class ConnectivityTestRunner {
   /** Deletes the test's objects without waiting. The JVM calls this method on Ctrl-C. */
   void abort() {
     progress.accept("interrupted; deleting the test pods");
-    namespaces.values().forEach(ConnectivityNamespace::delete);
+    namespaces.values().forEach(ConnectivityTestNamespace::delete);
   }
 
   private void startServers() throws IOException {
@@ -119,11 +119,11 @@ final class ConnectivityTestRunner {
       var namespace = namespace(host);
       progress.accept("starting %s/%s on %s".formatted(namespace.name(), name, host.name()));
       namespace.create(
-          "pods", ProbeKubernetesObjects.server(name, host, pullSecrets(host), timeout));
+          "pods", ConnectivityTestManifests.server(name, host, pullSecrets(host), timeout));
       List<String> addresses = List.of();
       if (needsServices(host)) {
-        namespace.create("services", ProbeKubernetesObjects.service(name, true));
-        var service = namespace.create("services", ProbeKubernetesObjects.service(name, false));
+        namespace.create("services", ConnectivityTestManifests.service(name, true));
+        var service = namespace.create("services", ConnectivityTestManifests.service(name, false));
         addresses = KubeObjects.texts(service.at("/spec/clusterIPs"));
       }
       clusterIps.put(new PodRef(host, name), addresses);
@@ -133,13 +133,13 @@ final class ConnectivityTestRunner {
       if (isServing(pod)) {
         servers.put(
             ref.host(),
-            new ProbeCheck.EchoServer(
+            new ConnectivityProbeCheck.EchoServer(
                 namespace(ref.host()).name(),
                 ref.name(),
                 byFamily(pod.at("/status/podIPs").findValuesAsText("ip")),
                 byFamily(clusterIps.getOrDefault(ref, List.of()))));
       } else {
-        startFailures.put(ref.host(), ProbeKubernetesObjects.describe(pod));
+        startFailures.put(ref.host(), ConnectivityTestManifests.describe(pod));
       }
     });
   }
@@ -151,15 +151,15 @@ final class ConnectivityTestRunner {
         .anyMatch(test -> test == ConnectivityTestKind.SERVICE || test == ConnectivityTestKind.DNS);
   }
 
-  private List<CheckResult> runChecks() throws IOException {
-    var results = new ArrayList<CheckResult>();
-    var checks = new ArrayList<ProbeCheck>();
+  private List<ConnectivityCheckResult> runChecks() throws IOException {
+    var results = new ArrayList<ConnectivityCheckResult>();
+    var checks = new ArrayList<ConnectivityProbeCheck>();
     for (var path : plan.paths()) {
       var broken = path.hosts().stream().filter(startFailures::containsKey).findFirst();
       var own =
           broken.isPresent()
-              ? List.<ProbeCheck>of()
-              : ProbeCheck.of(path, host -> Objects.requireNonNull(servers.get(host)));
+              ? List.<ConnectivityProbeCheck>of()
+              : ConnectivityProbeCheck.of(path, host -> Objects.requireNonNull(servers.get(host)));
       checks.addAll(own);
       var problem =
           broken
@@ -169,7 +169,7 @@ final class ConnectivityTestRunner {
               .orElse("the client and the server have no IP family in common");
       for (var test : path.tests()) {
         if (own.stream().noneMatch(check -> check.test() == test)) {
-          results.add(CheckResult.of(test, path, "test pods", Outcome.FAILED, problem));
+          results.add(ConnectivityCheckResult.of(test, path, "test pods", Outcome.FAILED, problem));
         }
       }
     }
@@ -181,7 +181,8 @@ final class ConnectivityTestRunner {
     return results;
   }
 
-  private void runRound(ClientPodRound round, List<ProbeCheck> checks) throws IOException {
+  private void runRound(ClientPodRound round, List<ConnectivityProbeCheck> checks)
+      throws IOException {
     var byHost =
         checks.stream()
             .filter(check -> !check.hasFailedControl(answers))
@@ -198,22 +199,22 @@ final class ConnectivityTestRunner {
           .create(
               "networkpolicies",
               round == ClientPodRound.DENY
-                  ? ProbeKubernetesObjects.denyPolicy()
-                  : ProbeKubernetesObjects.allowPolicy());
+                  ? ConnectivityTestManifests.denyPolicy()
+                  : ConnectivityTestManifests.allowPolicy());
     }
     var clients = new LinkedHashMap<PodRef, List<Probe>>();
     for (var entry : byHost.entrySet()) {
       var host = entry.getKey();
       var all = entry.getValue();
-      for (int from = 0; from < all.size(); from += ProbeKubernetesObjects.MAX_PROBES_PER_POD) {
+      for (int from = 0; from < all.size(); from += ConnectivityTestManifests.MAX_PROBES_PER_POD) {
         var probes =
             all.subList(
-                from, Math.min(all.size(), from + ProbeKubernetesObjects.MAX_PROBES_PER_POD));
+                from, Math.min(all.size(), from + ConnectivityTestManifests.MAX_PROBES_PER_POD));
         var name = "client-" + clientCount++;
         namespace(host)
             .create(
                 "pods",
-                ProbeKubernetesObjects.client(
+                ConnectivityTestManifests.client(
                     name, probes, pullSecrets(host), timeout, RETRY_PERIOD));
         clients.put(new PodRef(host, name), probes);
       }
@@ -224,7 +225,7 @@ final class ConnectivityTestRunner {
           // Probes that --timeout has cut short get no answer, and are reported as such.
           if (hasEnded(pod) || nanoClock.getAsLong() - deadline < 0) {
             for (int id = 0; id < probes.size(); id++) {
-              answers.put(probes.get(id), ProbeKubernetesObjects.answer(pod, id));
+              answers.put(probes.get(id), ConnectivityTestManifests.answer(pod, id));
             }
           }
         });
@@ -278,11 +279,12 @@ final class ConnectivityTestRunner {
 
   private static Map<String, String> byFamily(List<String> addresses) {
     var families = new TreeMap<String, String>();
-    addresses.forEach(address -> families.putIfAbsent(ProbeCheck.family(address), address));
+    addresses.forEach(
+        address -> families.putIfAbsent(ConnectivityProbeCheck.family(address), address));
     return families;
   }
 
-  private ConnectivityNamespace namespace(TestNode host) {
+  private ConnectivityTestNamespace namespace(TestNode host) {
     return Objects.requireNonNull(namespaces.get(host.cluster()));
   }
 

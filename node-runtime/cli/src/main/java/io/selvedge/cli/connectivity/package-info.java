@@ -3,8 +3,8 @@
 
 /**
  * Implements {@code selvedge connectivity test}. {@code ConnectivityPlanner} selects the nodes,
- * {@code ProbeCheck} derives the probes, and {@code ConnectivityTestRunner} runs the probes in
- * pods.
+ * {@code ConnectivityProbeCheck} derives the probes, and {@code ConnectivityTestRunner} runs the
+ * probes in pods.
  */
 @NullMarked
 package io.selvedge.cli.connectivity;

@@ -11,7 +11,7 @@ import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.file.SecretFile;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.setup.FirstConnectorSetup;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ record FabricKeyDirectory(Path directory) {
     var home = System.getenv().getOrDefault("HOME", System.getProperty("user.home"));
     var uid = facts.named("Namespace", "kube-system").at("/metadata/uid").asText();
     return new FabricKeyDirectory(
-        Path.of(home, ".selvedge", fabric + "-" + Texts.truncate(uid, 8)));
+        Path.of(home, ".selvedge", fabric + "-" + TextFormatting.truncate(uid, 8)));
   }
 
   /** Returns whether a host of the cluster has the keys of an authority, as far as is visible. */

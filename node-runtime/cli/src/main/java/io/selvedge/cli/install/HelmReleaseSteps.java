@@ -11,7 +11,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -391,7 +391,7 @@ final class HelmReleaseSteps implements AutoCloseable {
       if (!(options.timeout.total == null
           ? poller.pauseUnlessStalled(progress.summary())
           : poller.pause())) {
-        var details = Immutable.concat(progress.obstacles(), progress.notes());
+        var details = ImmutableCopies.concat(progress.obstacles(), progress.notes());
         throw CommandException.failed(
             "%s: %s%s\nRun the same command again to continue."
                 .formatted(

@@ -8,7 +8,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -198,7 +198,7 @@ final class HelmValueDetector {
         name.substring(name.lastIndexOf('/') + 1)
             .toLowerCase(Locale.ROOT)
             .replaceAll("[^a-z0-9-]+", "-");
-    return Texts.truncate(label, 63).replaceAll("^-+|-+$", "");
+    return TextFormatting.truncate(label, 63).replaceAll("^-+|-+$", "");
   }
 
   private JsonNode kubeadm() {

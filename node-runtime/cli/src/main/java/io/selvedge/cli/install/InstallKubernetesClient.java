@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.selvedge.intent.ApiKind;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.WatchedKubernetesKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
@@ -57,7 +57,7 @@ record InstallKubernetesClient(KubeApiClient client) {
           "create/selvedge.io/fabrics/");
 
   private record ObjectKind(String apiVersion, String kindName, @Nullable String namespace)
-      implements ApiKind {
+      implements WatchedKubernetesKind {
     @Override
     public String plural() {
       return kindName.toLowerCase(Locale.ROOT) + "s";

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -214,6 +214,6 @@ final class KubernetesClusterFacts {
 
   /** Joins names for a message, and abbreviates a long list. */
   static String summarize(Collection<String> names) {
-    return Texts.abbreviate(names, 5);
+    return TextFormatting.abbreviate(names, 5);
   }
 }

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -196,7 +196,8 @@ final class PreflightChecks {
       }
     });
     if (!values.text("cluster.cniType").equals("calico")) {
-      var pods = Immutable.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
+      var pods =
+          ImmutableCopies.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
       var outside =
           nodeNames(node ->
               KubernetesClusterFacts.cidrs(KubeObjects.texts(node.at("/spec/podCIDRs"))).stream()
@@ -299,7 +300,7 @@ final class PreflightChecks {
 
   /** Returns the DaemonSets of CNI plugins and of kube-proxy that must be kept off the edges. */
   List<DaemonSetPlacement> conflictingDaemonSets() {
-    return Immutable.concat(cniOnEdges(), kubeProxyOnEdges());
+    return ImmutableCopies.concat(cniOnEdges(), kubeProxyOnEdges());
   }
 
   private List<DaemonSetPlacement> cniOnEdges() {

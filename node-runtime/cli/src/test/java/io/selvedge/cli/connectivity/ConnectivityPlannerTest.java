@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
 import io.selvedge.cli.connectivity.ConnectivityTestInputs.TestNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
@@ -71,7 +71,7 @@ class ConnectivityPlannerTest {
       return ConnectivityTestInputs.of(status, fabric, nodes, Map.of(), null, remote);
     }
 
-    ConnectivityPlan plan(String... named) {
+    ConnectivityTestPlan plan(String... named) {
       return ConnectivityPlanner.plan(facts(false), null, ALL, new TreeSet<>(List.of(named)));
     }
   }
@@ -131,9 +131,12 @@ class ConnectivityPlannerTest {
     var plan = new Fixture("beijing").edge("e1", "").plan();
 
     assertThat(plan.known()).allMatch(result -> result.outcome() == Outcome.SKIPPED);
-    assertThat(plan.known().stream().map(CheckResult::path).distinct())
-        .hasSize(PathKind.values().length - 3)
-        .doesNotContain(PathKind.SAME_EDGE, PathKind.SAME_CLOUD_NODE, PathKind.CONNECTOR_EDGE);
+    assertThat(plan.known().stream().map(ConnectivityCheckResult::path).distinct())
+        .hasSize(PodToPodPathKind.values().length - 3)
+        .doesNotContain(
+            PodToPodPathKind.SAME_EDGE,
+            PodToPodPathKind.SAME_CLOUD_NODE,
+            PodToPodPathKind.CONNECTOR_EDGE);
   }
 
   @Test
@@ -229,7 +232,7 @@ class ConnectivityPlannerTest {
 
     assertThat(plan.known())
         .filteredOn(result -> result.to().endsWith(".connector"))
-        .extracting(CheckResult::outcome)
+        .extracting(ConnectivityCheckResult::outcome)
         .containsExactly(Outcome.PASSED, Outcome.FAILED, Outcome.SKIPPED);
   }
 
@@ -265,7 +268,7 @@ class ConnectivityPlannerTest {
         .hasMessageContaining("unknown test 'pods'");
   }
 
-  private static List<String> describe(ConnectivityPlan plan) {
+  private static List<String> describe(ConnectivityTestPlan plan) {
     return plan.paths().stream()
         .map(path -> "%s %s %s".formatted(path.kind(), path.from().label(), path.to().label()))
         .toList();

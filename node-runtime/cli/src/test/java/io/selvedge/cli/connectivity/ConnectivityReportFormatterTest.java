@@ -4,7 +4,7 @@ package io.selvedge.cli.connectivity;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.cli.connectivity.CheckResult.Outcome;
+import io.selvedge.cli.connectivity.ConnectivityCheckResult.Outcome;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.json.Json;
 import io.selvedge.node.testing.JsonSchemas;
@@ -18,23 +18,35 @@ import org.junit.jupiter.api.Test;
 import org.xml.sax.InputSource;
 
 class ConnectivityReportFormatterTest {
-  private static final CheckResult PASSED =
-      new CheckResult(
-          ConnectivityTestKind.POD, PathKind.LAN, "e1", "e2", "TCP (IPv4)", Outcome.PASSED, "");
-  private static final CheckResult FAILED =
-      new CheckResult(
+  private static final ConnectivityCheckResult PASSED =
+      new ConnectivityCheckResult(
+          ConnectivityTestKind.POD,
+          PodToPodPathKind.LAN,
+          "e1",
+          "e2",
+          "TCP (IPv4)",
+          Outcome.PASSED,
+          "");
+  private static final ConnectivityCheckResult FAILED =
+      new ConnectivityCheckResult(
           ConnectivityTestKind.MTU,
-          PathKind.LAN,
+          PodToPodPathKind.LAN,
           "e1",
           "e2",
           "bulk transfer",
           Outcome.FAILED,
           "<a & \"b\">\033[2J");
-  private static final CheckResult SKIPPED =
-      new CheckResult(
-          ConnectivityTestKind.POD, PathKind.RELAYED, "", "", "", Outcome.SKIPPED, "no relay");
+  private static final ConnectivityCheckResult SKIPPED =
+      new ConnectivityCheckResult(
+          ConnectivityTestKind.POD,
+          PodToPodPathKind.RELAYED,
+          "",
+          "",
+          "",
+          Outcome.SKIPPED,
+          "no relay");
 
-  private static ConnectivityReportFormatter report(CheckResult... results) {
+  private static ConnectivityReportFormatter report(ConnectivityCheckResult... results) {
     return new ConnectivityReportFormatter(
         List.of(results),
         Map.of("e9", "it is cordoned"),
@@ -94,7 +106,7 @@ class ConnectivityReportFormatterTest {
   void jsonMatchesTheSchema() {
     var results = new ArrayList<>(ConnectivityPlannerTest.everyKind().plan().preview());
     results.addAll(List.of(PASSED, FAILED));
-    var json = Json.pretty(report(results.toArray(CheckResult[]::new)).document());
+    var json = Json.pretty(report(results.toArray(ConnectivityCheckResult[]::new)).document());
 
     assertThat(JsonSchemas.violations("connectivity.schema.json", json)).isEmpty();
   }

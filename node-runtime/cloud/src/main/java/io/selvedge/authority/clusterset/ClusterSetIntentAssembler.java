@@ -3,19 +3,19 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.actors.publication.RecordOwnerResolver;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.Intent;
 import io.selvedge.model.MemberClusterProfile;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Role;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,13 +45,14 @@ public final class ClusterSetIntentAssembler {
   private final Intent intent;
   private final ClusterSetIntent declared;
   private final String self;
-  private final View view;
+  private final TrustedFabricView view;
   private final List<SignedRecord> trust;
   private final SortedMap<String, Payload> records = new TreeMap<>();
   private final List<ClusterSetProblem> problems = new ArrayList<>();
   private final ClusterSetProblemFinder checker;
 
-  private ClusterSetIntentAssembler(Intent intent, View view, List<SignedRecord> trust) {
+  private ClusterSetIntentAssembler(
+      Intent intent, TrustedFabricView view, List<SignedRecord> trust) {
     this.intent = intent;
     this.declared = intent.clusterSet();
     this.self = intent.fabric().cluster();
@@ -76,7 +77,7 @@ public final class ClusterSetIntentAssembler {
   public static Result plan(
       Intent intent,
       ClusterSetState state,
-      View view,
+      TrustedFabricView view,
       List<SignedRecord> trust,
       boolean notifyingHost) {
     var settings = view.fabricSettings();
@@ -111,7 +112,7 @@ public final class ClusterSetIntentAssembler {
 
   private void planHost(ClusterSetState state, Payload.FabricSettings settings) {
     var own = MemberClusterRanges.of(settings, declared);
-    var limits = RemoteCidrLimits.of(settings, declared);
+    var limits = AllowedRemoteClusterCidrs.of(settings, declared);
     var root = LocalClusterProfileBuilder.root(view);
     var byCluster = new TreeMap<String, SortedMap<String, SortedSet<String>>>();
     declared
@@ -167,7 +168,7 @@ public final class ClusterSetIntentAssembler {
    * Returns a member's desired state with one local Community for each shared Community that it is
    * in.
    */
-  public static Intent withSharedCommunities(Intent intent, View view) {
+  public static Intent withSharedCommunities(Intent intent, TrustedFabricView view) {
     var clusterSet = view.clusterSet();
     var own = clusterSet.own();
     if (own == null || clusterSet.isHost()) {
@@ -197,7 +198,7 @@ public final class ClusterSetIntentAssembler {
 
   static boolean isEdge(Intent intent, String name) {
     var node = intent.nodes().get(name);
-    return node != null && node.roles().contains(Role.EDGE);
+    return node != null && node.roles().contains(NodeRole.EDGE);
   }
 
   private void publishMembership(

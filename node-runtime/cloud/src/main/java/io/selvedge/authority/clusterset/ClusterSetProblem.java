@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.ValueWithLocation;
@@ -11,12 +11,12 @@ import io.selvedge.intent.ValueWithLocation;
 /**
  * A part of a manifest that is not in effect because of the state of the cluster set.
  *
- * @param key the {@link DeclaredObject#key} of the object
+ * @param key the {@link DeclaredManifestObject#key} of the object
  * @param member the Community member that the problem concerns, or empty
  */
 public record ClusterSetProblem(String key, String member, String problem, String fix) {
   static ClusterSetProblem of(String kind, String name, String problem, String fix) {
-    return new ClusterSetProblem(DeclaredObject.key(kind, name), "", problem, fix);
+    return new ClusterSetProblem(DeclaredManifestObject.key(kind, name), "", problem, fix);
   }
 
   static ClusterSetProblem ofFabric(String problem, String fix) {
@@ -25,17 +25,17 @@ public record ClusterSetProblem(String key, String member, String problem, Strin
 
   static ClusterSetProblem ofMember(String community, String member, String reason, String fix) {
     return new ClusterSetProblem(
-        DeclaredObject.key("Community", community),
+        DeclaredManifestObject.key("Community", community),
         member,
         "Community member %s is ignored, because %s".formatted(member, reason),
         fix);
   }
 
   /** Returns the problem as a warning at the location of its object. */
-  public ManifestError at(LastGoodObjects accepted) {
+  public ManifestError at(LastGoodManifestObjects accepted) {
     var object = accepted.objects().get(key);
     var location = object == null ? new SourceLocation(key, 0, 0, "") : object.location();
-    if (object instanceof DeclaredObject.OfCommunity community) {
+    if (object instanceof DeclaredManifestObject.OfCommunity community) {
       location =
           community.members().stream()
               .filter(each -> each.value().equals(member))

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -25,11 +25,11 @@ final class ClusterSetProblemFinder {
   private final Intent intent;
   private final ClusterSetIntent declared;
   private final String self;
-  private final View view;
+  private final TrustedFabricView view;
   private final List<ClusterSetProblem> problems;
 
   /** Creates a checker that appends its findings to {@code problems}. */
-  ClusterSetProblemFinder(Intent intent, View view, List<ClusterSetProblem> problems) {
+  ClusterSetProblemFinder(Intent intent, TrustedFabricView view, List<ClusterSetProblem> problems) {
     this.intent = intent;
     this.declared = intent.clusterSet();
     this.self = intent.fabric().cluster();
@@ -108,7 +108,7 @@ final class ClusterSetProblemFinder {
             "Community member %s.%s has more than %d pod prefixes, so only the first %d are connected to other clusters"
                 .formatted(cluster, member, limit, limit),
             "give the nodes of that cluster fewer, larger or adjacent pod CIDRs");
-    for (var record : view.stored(new Scope.OfMemberCluster(cluster))) {
+    for (var record : view.stored(new ReplicationScope.OfMemberCluster(cluster))) {
       if (record.payload() instanceof MemberClusterProfile profile
           && profile.members().getOrDefault(member, new TreeSet<>()).size() > limit
           && !problems.contains(problem)) {
@@ -122,7 +122,7 @@ final class ClusterSetProblemFinder {
       ClusterSetState state,
       JoinedMemberCluster member,
       MemberClusterRanges own,
-      RemoteCidrLimits limits) {
+      AllowedRemoteClusterCidrs limits) {
     var name = member.name();
     var cluster = declared.clusters().get(name);
     if (cluster == null) {
@@ -138,7 +138,7 @@ final class ClusterSetProblemFinder {
               "Cluster",
               name,
               "%s is not set, but cluster %s translates its addresses until it joins again"
-                  .formatted(AddressTranslation.FIELD, name),
+                  .formatted(ClusterCidrTranslation.FIELD, name),
               "set the field to true, or remove the cluster and let it join with ranges that do not"
                   + " overlap"));
     }
@@ -153,7 +153,7 @@ final class ClusterSetProblemFinder {
                 overlap
                     .withDefaultFix(
                         "use ranges that do not overlap, or let the cluster join again with %s set to true"
-                            .formatted(AddressTranslation.FIELD))
+                            .formatted(ClusterCidrTranslation.FIELD))
                     .fix()));
       }
     }
@@ -167,14 +167,13 @@ final class ClusterSetProblemFinder {
           ClusterSetProblem.of(
               "Cluster",
               self,
-              AddressTranslation.FIELD + " has no effect in a cluster's own Cluster",
+              ClusterCidrTranslation.FIELD + " has no effect in a cluster's own Cluster",
               "set it on the host, in the Cluster of the member that joins"));
     }
     if (!isHost && !declared.translationPool().isEmpty()) {
       problems.add(
           ClusterSetProblem.ofFabric(
-              PrefixTranslationRanges.FIELD
-                  + " has no effect, because only a host assigns prefixes",
+              CidrTranslationPools.FIELD + " has no effect, because only a host assigns prefixes",
               "set it on the host instead"));
     }
   }
@@ -242,7 +241,7 @@ final class ClusterSetProblemFinder {
                             : "")));
       }
     }
-    if (ClusterSetView.REMOVED.equals(view.clusterSet().problems().get(self))) {
+    if (TrustedClusterSetView.REMOVED.equals(view.clusterSet().problems().get(self))) {
       problems.add(
           ClusterSetProblem.ofFabric(
               "host %s has removed this cluster from its cluster set".formatted(host.name()),
@@ -257,7 +256,8 @@ final class ClusterSetProblemFinder {
     view.clusterSet()
         .problems()
         .forEach((cluster, problem) -> {
-          if (!problem.equals(ClusterSetView.REMOVED) && !problem.equals(ClusterSetView.LEFT)) {
+          if (!problem.equals(TrustedClusterSetView.REMOVED)
+              && !problem.equals(TrustedClusterSetView.LEFT)) {
             problems.add(
                 ClusterSetProblem.ofFabric(
                     "cluster %s is not connected: %s".formatted(cluster, problem.message()),

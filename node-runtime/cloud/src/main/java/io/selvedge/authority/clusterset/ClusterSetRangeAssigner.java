@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.AddressTranslation;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetIntent;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -23,9 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides on the host with which address ranges a cluster joins. If its Cluster object permits
- * translation, each prefix that overlaps gets a replacement from the {@link
- * PrefixTranslationRanges}. The ranges of the other clusters never change. The result depends only
- * on the arguments.
+ * translation, each prefix that overlaps gets a replacement from the {@link CidrTranslationPools}.
+ * The ranges of the other clusters never change. The result depends only on the arguments.
  */
 public final class ClusterSetRangeAssigner {
   private static final int MAX_LISTED_OVERLAPS = 5;
@@ -38,13 +37,13 @@ public final class ClusterSetRangeAssigner {
   private final ClusterSetState state;
   private final ClusterSetIntent intent;
   private final Map<String, List<IpAddress>> connectors;
-  private final PrefixTranslationRanges pool;
+  private final CidrTranslationPools pool;
 
   /** The host and the active members, without an earlier membership of the joining cluster. */
   private final List<MemberClusterRanges> others;
 
   /** The untranslated ranges of a cluster, and the addresses that it lets other clusters use. */
-  public record ClusterAddresses(MemberClusterRanges ranges, RemoteCidrLimits limits) {}
+  public record ClusterAddresses(MemberClusterRanges ranges, AllowedRemoteClusterCidrs limits) {}
 
   /** The decision about a join. */
   public sealed interface Result {}
@@ -73,7 +72,7 @@ public final class ClusterSetRangeAssigner {
     this.state = state;
     this.intent = intent;
     this.connectors = connectors;
-    this.pool = new PrefixTranslationRanges(intent.translationPool());
+    this.pool = new CidrTranslationPools(intent.translationPool());
     this.others =
         Stream.concat(
                 Stream.of(host.ranges()),
@@ -91,7 +90,7 @@ public final class ClusterSetRangeAssigner {
     var fix =
         untranslatable.isEmpty()
             ? "%s, or set %s to true in Cluster %s on the host ('selvedge cluster invite %3$s --translate-cidrs')"
-                .formatted(OVERLAP_FIX, AddressTranslation.FIELD, name)
+                .formatted(OVERLAP_FIX, ClusterCidrTranslation.FIELD, name)
             : OVERLAP_FIX;
     return check(joining.ranges(), untranslatable, fix);
   }
@@ -119,7 +118,7 @@ public final class ClusterSetRangeAssigner {
    * because one member could otherwise prevent all further joins.
    */
   private Result check(MemberClusterRanges ranges, Collection<String> knownOverlaps, String fix) {
-    var overlaps = Immutable.union(overlaps(ranges), knownOverlaps);
+    var overlaps = ImmutableCopies.union(overlaps(ranges), knownOverlaps);
     if (!overlaps.isEmpty()) {
       return overlap(overlaps, fix);
     }
@@ -158,12 +157,12 @@ public final class ClusterSetRangeAssigner {
   }
 
   private static Rejected overlap(SortedSet<String> overlaps, String fix) {
-    return new Rejected(Texts.first(overlaps, MAX_LISTED_OVERLAPS), fix);
+    return new Rejected(TextFormatting.first(overlaps, MAX_LISTED_OVERLAPS), fix);
   }
 
   private Result translate() {
     var before = state.members().get(name);
-    var previous = before == null ? AddressTranslation.NONE : before.ranges().translation();
+    var previous = before == null ? ClusterCidrTranslation.NONE : before.ranges().translation();
     var used = usedPrefixes();
     var own = new TreeMap<Cidr, Cidr>();
     for (var real : joining.ranges().podCidrs()) {
@@ -183,7 +182,7 @@ public final class ClusterSetRangeAssigner {
     var aliases = new TreeMap<Cidr, Cidr>();
     for (var other : others) {
       for (var exposed : Cidr.widest(other.podCidrs())) {
-        if (aliases.size() <= AddressTranslation.MAX_ALIASES
+        if (aliases.size() <= ClusterCidrTranslation.MAX_ALIASES
             && joining.limits().overlapsLocal(exposed)) {
           var alias = existingAlias(exposed, previous, own, aliases);
           alias = alias != null ? alias : pool.lowestFree(exposed, joining.limits(), used);
@@ -195,9 +194,9 @@ public final class ClusterSetRangeAssigner {
         }
       }
     }
-    AddressTranslation translation;
+    ClusterCidrTranslation translation;
     try {
-      translation = new AddressTranslation(own, aliases);
+      translation = new ClusterCidrTranslation(own, aliases);
     } catch (IllegalArgumentException invalid) {
       return new Rejected(
           "the ranges of cluster %s cannot be translated: %s".formatted(name, invalid.getMessage()),
@@ -238,7 +237,7 @@ public final class ClusterSetRangeAssigner {
   }
 
   /** Returns the translations of the members, including removed ones until they are released. */
-  private Stream<AddressTranslation> translations() {
+  private Stream<ClusterCidrTranslation> translations() {
     return state.members().values().stream()
         .map(JoinedMemberCluster::ranges)
         .filter(ranges -> !ranges.podCidrs().isEmpty())
@@ -255,7 +254,7 @@ public final class ClusterSetRangeAssigner {
    */
   private @Nullable Cidr existingAlias(
       Cidr exposed,
-      AddressTranslation previous,
+      ClusterCidrTranslation previous,
       SortedMap<Cidr, Cidr> own,
       SortedMap<Cidr, Cidr> aliases) {
     var taken = new ArrayList<>(aliases.keySet());
@@ -308,9 +307,9 @@ public final class ClusterSetRangeAssigner {
                 owner,
                 pool.rangesFor(prefix),
                 prefix.length(),
-                RemoteCidrLimits.FIELD,
+                AllowedRemoteClusterCidrs.FIELD,
                 allowedBy),
         "add a range to %s of Fabric %s (Helm: cluster.translationPool), or run 'selvedge cluster release' for a removed cluster"
-            .formatted(PrefixTranslationRanges.FIELD, host.ranges().name()));
+            .formatted(CidrTranslationPools.FIELD, host.ranges().name()));
   }
 }

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
@@ -41,9 +41,9 @@ public record ClusterSetState(
       new ClusterSetState(new TreeMap<>(), null, new TreeSet<>(), false, new TreeSet<>());
 
   public ClusterSetState {
-    members = Immutable.sortedMap(members);
-    retainedCidrs = Immutable.sortedSet(retainedCidrs);
-    hostedCidrs = Immutable.sortedSet(hostedCidrs);
+    members = ImmutableCopies.sortedMap(members);
+    retainedCidrs = ImmutableCopies.sortedSet(retainedCidrs);
+    hostedCidrs = ImmutableCopies.sortedSet(hostedCidrs);
   }
 
   /** Returns whether this cluster has joined a host and has not left it. */
@@ -73,7 +73,7 @@ public record ClusterSetState(
 
   /** Returns this state with further {@link #hostedCidrs}. */
   ClusterSetState hosting(SortedSet<Cidr> cidrs) {
-    return withHostedCidrs(Immutable.union(hostedCidrs, cidrs));
+    return withHostedCidrs(ImmutableCopies.union(hostedCidrs, cidrs));
   }
 
   /** Returns this state with further retained CIDRs, unless they have been released. */
@@ -81,7 +81,11 @@ public record ClusterSetState(
     return released
         ? this
         : new ClusterSetState(
-            members, host, Cidr.merged(Immutable.union(retainedCidrs, cidrs)), false, hostedCidrs);
+            members,
+            host,
+            Cidr.merged(ImmutableCopies.union(retainedCidrs, cidrs)),
+            false,
+            hostedCidrs);
   }
 
   /** Returns this state without the CIDRs of the cluster sets that this cluster has left. */
@@ -140,20 +144,21 @@ public record ClusterSetState(
             false,
             before == null ? new TreeSet<>() : before.blockedCidrs(),
             false,
-            MembershipVersion.of(generation(joining.name()) + 1)));
+            ClusterSetMembershipVersion.of(generation(joining.name()) + 1)));
   }
 
   /** Returns the state after this cluster has joined a host. */
   public ClusterSetState join(String name, RecordPublicKey root, List<SignedRecord> records) {
     return with(
-        new JoinedHostCluster(name, root, records, false, MembershipVersion.of(generation() + 1)));
+        new JoinedHostCluster(
+            name, root, records, false, ClusterSetMembershipVersion.of(generation() + 1)));
   }
 
   /**
    * Returns this state with the aliases of a translation among the retained CIDRs. Nodes then block
    * them even if the admission changes, or if their release cannot read its translation.
    */
-  public ClusterSetState retainingAliases(AddressTranslation translation) {
+  public ClusterSetState retainingAliases(ClusterCidrTranslation translation) {
     return retaining(new TreeSet<>(translation.aliases().keySet()));
   }
 
@@ -204,7 +209,7 @@ public record ClusterSetState(
       String self, ClusterSetMembership published, boolean restored) {
     boolean hosts = published.host().equals(self);
     boolean left = hosts || !published.active();
-    var version = MembershipVersion.of(published.generation());
+    var version = ClusterSetMembershipVersion.of(published.generation());
     var retained = published.retainedCidrs();
     var base =
         new ClusterSetState(members, host, retained, released && retained.isEmpty(), hostedCidrs);
@@ -266,7 +271,7 @@ public record ClusterSetState(
             published.removed() || (before != null && before.version().endPending()),
             published.retainedCidrs(),
             published.left(),
-            MembershipVersion.of(published.generation())));
+            ClusterSetMembershipVersion.of(published.generation())));
   }
 
   /** Orders the states within a generation: admitted, removed, and removed with released CIDRs. */

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import io.selvedge.model.RemoteCidrLimits;
-import io.selvedge.model.Scope;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -22,7 +22,7 @@ public final class ClusterSetStateUpdater {
   private ClusterSetStateUpdater() {}
 
   /** Returns whether this cluster has never had anything to do with another cluster. */
-  public static boolean isStandalone(Intent intent, ClusterSetState state, View view) {
+  public static boolean isStandalone(Intent intent, ClusterSetState state, TrustedFabricView view) {
     return state.equals(ClusterSetState.EMPTY)
         && !declaresOthers(intent)
         && !view.clusterSet().isMember();
@@ -51,13 +51,13 @@ public final class ClusterSetStateUpdater {
    *     object, or one that may be missing by mistake, is not absent.
    */
   public static ClusterSetState nextState(
-      Intent intent, ClusterSetState state, View view, Predicate<String> isAbsent) {
+      Intent intent, ClusterSetState state, TrustedFabricView view, Predicate<String> isAbsent) {
     var settings = view.fabricSettings();
     if (settings == null) {
       return state;
     }
     var own = MemberClusterRanges.of(settings, intent.clusterSet());
-    var limits = RemoteCidrLimits.of(settings, intent.clusterSet());
+    var limits = AllowedRemoteClusterCidrs.of(settings, intent.clusterSet());
     var next =
         state.members().isEmpty() || state.isMember() ? state : state.hosting(own.podCidrs());
     for (var member : state.activeMembers()) {
@@ -95,7 +95,7 @@ public final class ClusterSetStateUpdater {
       ClusterSetState state,
       MemberClusterRanges ranges,
       MemberClusterRanges own,
-      RemoteCidrLimits limits) {
+      AllowedRemoteClusterCidrs limits) {
     var overlaps = state.overlaps(ranges, own);
     var violation = limits.violation(ranges.name(), ranges.podCidrs());
     return overlaps.isEmpty() && violation != null
@@ -105,7 +105,7 @@ public final class ClusterSetStateUpdater {
 
   /** Returns whether the nodes are about to lose the admissions of the cluster set in the view. */
   private static boolean endsMembership(
-      Intent intent, ClusterSetState state, ClusterSetView current) {
+      Intent intent, ClusterSetState state, TrustedClusterSetView current) {
     var host = state.host();
     if (host == null || !current.isMember()) {
       return false;
@@ -129,19 +129,19 @@ public final class ClusterSetStateUpdater {
    * Returns whether a member has left since it joined. Just after a cluster has joined again, the
    * view may still have the admission and the last profile of its previous membership.
    */
-  private static boolean hasLeft(JoinedMemberCluster member, View view) {
-    if (!ClusterSetView.LEFT.equals(view.clusterSet().problems().get(member.name()))) {
+  private static boolean hasLeft(JoinedMemberCluster member, TrustedFabricView view) {
+    if (!TrustedClusterSetView.LEFT.equals(view.clusterSet().problems().get(member.name()))) {
       return false;
     }
     var joined = member.profile();
     var subject = ClusterSetAdmission.subject(view.clusterSet().self(), member.name());
-    return view.stored(new Scope.ClusterSet()).stream()
+    return view.stored(new ReplicationScope.ClusterSet()).stream()
             .anyMatch(record ->
                 record.subject().equals(subject)
                     && record.payload() instanceof ClusterSetAdmission admission
                     && !admission.removed()
                     && admission.generation() == member.version().generation()
                     && admission.root().equals(member.root()))
-        && (joined == null || StoredClusterSetRecordCheck.isReflected(joined, view));
+        && (joined == null || ClusterSetRecordPresenceCheck.isReflected(joined, view));
   }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
@@ -19,7 +19,7 @@ public record JoinedHostCluster(
     RecordPublicKey root,
     List<SignedRecord> records,
     boolean left,
-    MembershipVersion version) {
+    ClusterSetMembershipVersion version) {
   public JoinedHostCluster {
     records = List.copyOf(records);
   }
@@ -27,14 +27,14 @@ public record JoinedHostCluster(
   /** Creates an entry of generation 0. {@link ClusterSetState#join} assigns the generation. */
   public JoinedHostCluster(
       String name, RecordPublicKey root, List<SignedRecord> records, boolean left) {
-    this(name, root, records, left, MembershipVersion.of(0));
+    this(name, root, records, left, ClusterSetMembershipVersion.of(0));
   }
 
   /** Returns whether a record is an admission by a host or the profile of that host. */
   public static boolean isForMembers(SignedRecord record, String host) {
     return record.header().subject().cluster().equals(host)
-        && (record.scope() instanceof Scope.ClusterSet
-            || record.scope().equals(new Scope.OfMemberCluster(host)));
+        && (record.scope() instanceof ReplicationScope.ClusterSet
+            || record.scope().equals(new ReplicationScope.OfMemberCluster(host)));
   }
 
   public JoinedHostCluster asLeft() {

@@ -4,7 +4,7 @@ package io.selvedge.authority.clusterset;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.Collections;
@@ -36,7 +36,7 @@ public record JoinedMemberCluster(
     boolean removed,
     SortedSet<Cidr> retainedCidrs,
     boolean left,
-    MembershipVersion version) {
+    ClusterSetMembershipVersion version) {
 
   /** The number of control CIDRs, which limits the size of a cluster set. */
   static final int CONTROL_CIDRS = ClusterSetAdmission.MAX_CLUSTERS;
@@ -47,7 +47,7 @@ public record JoinedMemberCluster(
           "the control index must be between 1 and %d, got %d"
               .formatted(CONTROL_CIDRS - 1, controlIndex));
     }
-    exportNamespaces = Immutable.sortedSet(exportNamespaces);
+    exportNamespaces = ImmutableCopies.sortedSet(exportNamespaces);
     retainedCidrs = Collections.unmodifiableSortedSet(ranges.givenUp(retainedCidrs));
   }
 
@@ -63,11 +63,12 @@ public record JoinedMemberCluster(
     return with(true, true, version);
   }
 
-  JoinedMemberCluster withVersion(MembershipVersion next) {
+  JoinedMemberCluster withVersion(ClusterSetMembershipVersion next) {
     return with(removed, left, next);
   }
 
-  private JoinedMemberCluster with(boolean isRemoved, boolean hasLeft, MembershipVersion next) {
+  private JoinedMemberCluster with(
+      boolean isRemoved, boolean hasLeft, ClusterSetMembershipVersion next) {
     return new JoinedMemberCluster(
         ranges,
         root,

@@ -11,12 +11,12 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -38,8 +38,8 @@ public final class LocalClusterProfileBuilder {
   private LocalClusterProfileBuilder() {}
 
   /** Returns the keys that signed the records that a profile embeds. */
-  public static SortedSet<RecordPublicKey> trustWriters(View view) {
-    return view.stored(new Scope.Fabric()).stream()
+  public static SortedSet<RecordPublicKey> trustWriters(TrustedFabricView view) {
+    return view.stored(new ReplicationScope.Fabric()).stream()
         .filter(record -> isEmbedded(view, record))
         .map(DecodedRecord::writer)
         .collect(Collectors.toCollection(TreeSet::new));
@@ -51,9 +51,12 @@ public final class LocalClusterProfileBuilder {
    *
    * @param signed stored records, including those of the {@link #trustWriters}
    */
-  public static List<SignedRecord> trustRecords(View view, Collection<SignedRecord> signed) {
+  public static List<SignedRecord> trustRecords(
+      TrustedFabricView view, Collection<SignedRecord> signed) {
     return SignedRecordFilters.newest(
-            signed.stream().filter(record -> record.scope() instanceof Scope.Fabric).toList())
+            signed.stream()
+                .filter(record -> record.scope() instanceof ReplicationScope.Fabric)
+                .toList())
         .stream()
         .filter(record -> record.decode().filter(decoded -> isEmbedded(view, decoded)).isPresent())
         .sorted(Comparator.comparing(record -> !record.type().equals(RecordType.TRUST_BUNDLE)))
@@ -61,7 +64,7 @@ public final class LocalClusterProfileBuilder {
         .toList();
   }
 
-  private static boolean isEmbedded(View view, DecodedRecord record) {
+  private static boolean isEmbedded(TrustedFabricView view, DecodedRecord record) {
     var writer = record.writer();
     return switch (record.payload()) {
       case Payload.TrustBundle _ -> writer.equals(root(view));
@@ -72,7 +75,7 @@ public final class LocalClusterProfileBuilder {
   }
 
   /** Returns the root key of this cluster. */
-  public static RecordPublicKey root(View view) {
+  public static RecordPublicKey root(TrustedFabricView view) {
     return view.trust().activeAuthorities().getFirst();
   }
 
@@ -83,7 +86,7 @@ public final class LocalClusterProfileBuilder {
    * @param members the names of this cluster's members of shared Communities
    */
   public static MemberClusterProfile build(
-      View view,
+      TrustedFabricView view,
       List<SignedRecord> trust,
       ClusterSetIntent intent,
       Set<String> members,
@@ -128,10 +131,10 @@ public final class LocalClusterProfileBuilder {
   public static SignedRecord signForJoin(
       Signer authority,
       String cluster,
-      View view,
+      TrustedFabricView view,
       Collection<SignedRecord> signed,
       ClusterSetIntent intent) {
-    var scope = new Scope.OfMemberCluster(cluster);
+    var scope = new ReplicationScope.OfMemberCluster(cluster);
     var previous =
         view.stored(scope).stream()
             .filter(record ->
@@ -155,7 +158,7 @@ public final class LocalClusterProfileBuilder {
 
   /** Returns the connectors that have a trusted grant, the oldest first if there are too many. */
   private static List<MemberClusterProfile.Connector> connectors(
-      View view, Payload.FabricSettings settings) {
+      TrustedFabricView view, Payload.FabricSettings settings) {
     var byAddress = new TreeMap<IpAddress, Map.Entry<Payload.NodeGrant, List<IpAddress>>>();
     settings
         .connectors()

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetIntent;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Payload;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -28,7 +28,7 @@ public record MemberClusterRanges(
     String name,
     SortedSet<Cidr> podCidrs,
     SortedSet<Cidr> reservedCidrs,
-    AddressTranslation translation) {
+    ClusterCidrTranslation translation) {
   /** The limit on a member's reserved CIDRs, in which no other cluster can have pods. */
   public static final int MAX_RESERVED_CIDRS = 32;
 
@@ -38,13 +38,13 @@ public record MemberClusterRanges(
   private static final int MAX_RESERVED_V6_LENGTH = 32;
 
   public MemberClusterRanges {
-    podCidrs = Immutable.sortedSet(podCidrs);
-    reservedCidrs = Immutable.sortedSet(reservedCidrs);
+    podCidrs = ImmutableCopies.sortedSet(podCidrs);
+    reservedCidrs = ImmutableCopies.sortedSet(reservedCidrs);
   }
 
   /** Creates the ranges of a cluster that translates no addresses. */
   public MemberClusterRanges(String name, SortedSet<Cidr> podCidrs, SortedSet<Cidr> reservedCidrs) {
-    this(name, podCidrs, reservedCidrs, AddressTranslation.NONE);
+    this(name, podCidrs, reservedCidrs, ClusterCidrTranslation.NONE);
   }
 
   /**
@@ -122,8 +122,8 @@ public record MemberClusterRanges(
    * @param real the CIDRs that the cluster's pods really have
    */
   MemberClusterRanges withRealPodCidrs(SortedSet<Cidr> real) {
-    var own = new AddressTranslation(translation.own(), new TreeMap<>());
-    var admitted = Immutable.union(realPodCidrs(), own.own().keySet());
+    var own = new ClusterCidrTranslation(translation.own(), new TreeMap<>());
+    var admitted = ImmutableCopies.union(realPodCidrs(), own.own().keySet());
     var pods = new TreeSet<Cidr>();
     for (var cidr : real) {
       var only = new TreeSet<>(List.of(cidr));
@@ -142,7 +142,7 @@ public record MemberClusterRanges(
         name,
         new TreeSet<>(),
         reservedCidrs,
-        new AddressTranslation(new TreeMap<>(), translation.aliases()));
+        new ClusterCidrTranslation(new TreeMap<>(), translation.aliases()));
   }
 
   /**

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.clusterset;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.ClusterSetIntent;
-import io.selvedge.replication.trust.ClusterSetView;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedClusterSetView;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -27,7 +27,7 @@ public final class RemoteClusterOverlapCheck {
    * @param current the desired state in effect
    */
   public static IntentSourceReadResult.Snapshot check(
-      IntentSourceReadResult.Snapshot declared, View view, ClusterSetIntent current) {
+      IntentSourceReadResult.Snapshot declared, TrustedFabricView view, ClusterSetIntent current) {
     var settings = view.fabricSettings();
     if (settings == null || view.clusterSet().clusters().size() < 2) {
       return declared;
@@ -45,10 +45,10 @@ public final class RemoteClusterOverlapCheck {
   }
 
   private static List<String> overlaps(
-      DeclaredObject.OfFabric fabric,
+      DeclaredManifestObject.OfFabric fabric,
       MemberClusterRanges before,
       List<MemberClusterRanges> others,
-      ClusterSetView set) {
+      TrustedClusterSetView set) {
     var overlaps = new ArrayList<>(added(fabric, before, set.translation()).overlaps(others));
     // Nodes would stop routing and blocking a pod CIDR that contains one of their DNS servers.
     for (var server : fabric.dns().serverAddresses()) {
@@ -64,7 +64,9 @@ public final class RemoteClusterOverlapCheck {
   }
 
   private static MemberClusterRanges added(
-      DeclaredObject.OfFabric fabric, MemberClusterRanges before, AddressTranslation translation) {
+      DeclaredManifestObject.OfFabric fabric,
+      MemberClusterRanges before,
+      ClusterCidrTranslation translation) {
     var pods = new TreeSet<Cidr>();
     fabric.clusterCidrs().forEach(cidr -> pods.add(cidr.value()));
     pods.removeAll(before.podCidrs());
@@ -72,7 +74,7 @@ public final class RemoteClusterOverlapCheck {
     reserved.addAll(fabric.nodeCidrs().edges());
     fabric.serviceCidrs().forEach(cidr -> reserved.add(cidr.value()));
     reserved.removeAll(before.reservedCidrs());
-    var own = new AddressTranslation(translation.own(), new TreeMap<>());
+    var own = new ClusterCidrTranslation(translation.own(), new TreeMap<>());
     return new MemberClusterRanges(before.name(), own.toExposed(pods), reserved, translation);
   }
 }

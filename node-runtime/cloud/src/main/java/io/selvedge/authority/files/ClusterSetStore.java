@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.authority.clusterset.ClusterSetMembershipVersion;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
 import io.selvedge.authority.clusterset.JoinedMemberCluster;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
-import io.selvedge.authority.clusterset.MembershipVersion;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.intent.directory.DirectoryWatcher;
-import io.selvedge.model.AddressTranslation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ClusterCidrTranslation;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecordException;
 import java.io.IOException;
@@ -121,7 +121,7 @@ public record ClusterSetStore(Path directory) {
         }
       }
       if (!after.hostedCidrs().equals(before.hostedCidrs())) {
-        write(SELF_FILE, "pod-cidrs=%s\n".formatted(Texts.join(",", after.hostedCidrs())));
+        write(SELF_FILE, "pod-cidrs=%s\n".formatted(TextFormatting.join(",", after.hostedCidrs())));
       }
       var host = after.host();
       if (host != null
@@ -202,11 +202,11 @@ public record ClusterSetStore(Path directory) {
     """
         .formatted(
             member.root().hex(),
-            Texts.join(",", member.ranges().podCidrs()),
-            Texts.join(",", member.ranges().reservedCidrs()),
-            Texts.join(",", member.retainedCidrs()),
+            TextFormatting.join(",", member.ranges().podCidrs()),
+            TextFormatting.join(",", member.ranges().reservedCidrs()),
+            TextFormatting.join(",", member.retainedCidrs()),
             member.controlIndex(),
-            Texts.join(",", member.exportNamespaces()),
+            TextFormatting.join(",", member.exportNamespaces()),
             member.declared(),
             member.removed(),
             member.left(),
@@ -222,7 +222,7 @@ public record ClusterSetStore(Path directory) {
         exposedByLocal.entrySet().stream()
             .map(pair -> pair.getKey() + ">" + pair.getValue())
             .toList();
-    return pairs.isEmpty() ? "" : "%s=%s\n".formatted(key, Texts.join(",", pairs));
+    return pairs.isEmpty() ? "" : "%s=%s\n".formatted(key, TextFormatting.join(",", pairs));
   }
 
   private static SortedMap<Cidr, Cidr> pairs(Properties file, String key) {
@@ -243,22 +243,22 @@ public record ClusterSetStore(Path directory) {
             host.name(),
             host.root().hex(),
             host.left(),
-            Texts.join(",", host.records().stream().map(SignedRecord::bytes).toList()),
+            TextFormatting.join(",", host.records().stream().map(SignedRecord::bytes).toList()),
             text(host.version()));
   }
 
-  private static String text(MembershipVersion version) {
+  private static String text(ClusterSetMembershipVersion version) {
     return "generation=%d\nend-pending=%b\n".formatted(version.generation(), version.endPending());
   }
 
-  private static MembershipVersion version(Properties file) {
-    return new MembershipVersion(
+  private static ClusterSetMembershipVersion version(Properties file) {
+    return new ClusterSetMembershipVersion(
         Integer.parseInt(value(file, "generation")), flag(file, "end-pending"));
   }
 
   private static String retainedText(ClusterSetState state) {
     return "retained-cidrs=%s\nreleased=%b\n"
-        .formatted(Texts.join(",", state.retainedCidrs()), state.released());
+        .formatted(TextFormatting.join(",", state.retainedCidrs()), state.released());
   }
 
   /** Returns the part of the state that the host's file contains. */
@@ -279,7 +279,8 @@ public record ClusterSetStore(Path directory) {
             name,
             cidrs(file, "pod-cidrs"),
             cidrs(file, "reserved-cidrs"),
-            new AddressTranslation(pairs(file, "translated-pod-cidrs"), pairs(file, "aliases"))),
+            new ClusterCidrTranslation(
+                pairs(file, "translated-pod-cidrs"), pairs(file, "aliases"))),
         RecordPublicKey.ofHex(value(file, "root")),
         Integer.parseInt(value(file, "control-index")),
         new TreeSet<>(list(file, "export-namespaces")),

@@ -4,9 +4,9 @@ package io.selvedge.authority.files;
 
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
@@ -24,8 +24,8 @@ public record OfflineRootKey(Signer signer, String cluster) {
    */
   public SignedRecord trust(long number, List<RecordPublicKey> authorities) {
     return signer.sign(
-        new Subject(cluster, "trust"),
-        new Scope.Fabric(),
+        new RecordSubjectId(cluster, "trust"),
+        new ReplicationScope.Fabric(),
         new RecordVersion(1, number),
         new TrustBundle(authorities));
   }

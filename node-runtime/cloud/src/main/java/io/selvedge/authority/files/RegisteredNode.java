@@ -4,9 +4,9 @@ package io.selvedge.authority.files;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.model.IkeKey;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.StringReader;
 import java.security.GeneralSecurityException;
@@ -33,7 +33,7 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
   private static final String REVOKED = "revoked";
 
   public RegisteredNode {
-    revoked = Immutable.sortedSet(revoked);
+    revoked = ImmutableCopies.sortedSet(revoked);
   }
 
   /**
@@ -60,7 +60,8 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordPublicKey>
       text.append("record-key=%s\nike-key=%s\n".formatted(keys.recordKey().hex(), keys.ikeKey()));
     }
     if (!revoked.isEmpty()) {
-      text.append("revoked=%s\n".formatted(Texts.join(",", revoked, RecordPublicKey::hex)));
+      text.append(
+          "revoked=%s\n".formatted(TextFormatting.join(",", revoked, RecordPublicKey::hex)));
     }
     return text.toString();
   }

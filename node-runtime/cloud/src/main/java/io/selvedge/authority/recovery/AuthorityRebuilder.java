@@ -16,11 +16,11 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.RecordKeyPair;
@@ -29,7 +29,7 @@ import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -256,8 +256,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     }
     var revocation =
         root.sign(
-            new Subject(location.cluster(), "key:" + authority.hex()),
-            new Scope.Fabric(),
+            new RecordSubjectId(location.cluster(), "key:" + authority.hex()),
+            new ReplicationScope.Fabric(),
             new RecordVersion(1, 1),
             new Revocation(authority, "this authority is replaced by another"));
     var after = before.with(revocation);
@@ -327,12 +327,12 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
   }
 
   /** Returns the keys of the authorities in the root-signed trust bundle that are not revoked. */
-  private List<RecordPublicKey> activeAuthorities(View view) throws IOException {
+  private List<RecordPublicKey> activeAuthorities(TrustedFabricView view) throws IOException {
     return listedAuthorities().stream().filter(key -> !view.isRevoked(key)).toList();
   }
 
   private static String shortened(List<RecordPublicKey> keys) {
-    return Texts.join(" or ", keys, "%.8s"::formatted);
+    return TextFormatting.join(" or ", keys, "%.8s"::formatted);
   }
 
   private List<RecordPublicKey> listedAuthorities() throws IOException {
@@ -343,8 +343,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         .orElse(List.of());
   }
 
-  private View view() {
-    return View.of(SignedRecordFilters.decoded(storedRecords), location.root());
+  private TrustedFabricView view() {
+    return TrustedFabricView.of(SignedRecordFilters.decoded(storedRecords), location.root());
   }
 
   private void requireRoot(RecordSigner root) throws IOException {

@@ -11,8 +11,8 @@ import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.serialization.BackupRestoreEventAppender;
 import io.selvedge.actors.serialization.EventRowCodec;
-import io.selvedge.actors.serialization.RestoreEpochAppender;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.RecordPublicKey;
@@ -140,7 +140,8 @@ public record AuthorityStorage(
     var system = ActorSystem.create("import", EventRowCodec.settings());
     try {
       long rows =
-          importRows(new RestoreEpochAppender(backup, new EventRowCodec(system), Instant.now()));
+          importRows(
+              new BackupRestoreEventAppender(backup, new EventRowCodec(system), Instant.now()));
       if (directories != null) {
         directories.clusterSet().restore(backup.header().clusterSet());
       }

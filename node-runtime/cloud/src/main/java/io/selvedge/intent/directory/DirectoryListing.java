@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ record DirectoryListing(FileStamp directory, SortedMap<String, FileStamp> files)
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
   DirectoryListing {
-    files = Immutable.sortedMap(files);
+    files = ImmutableCopies.sortedMap(files);
   }
 
   record FileStamp(Path real, long size, FileTime modified, @Nullable Object inode) {

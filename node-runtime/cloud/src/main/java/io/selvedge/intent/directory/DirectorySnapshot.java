@@ -3,7 +3,7 @@
 package io.selvedge.intent.directory;
 
 import io.selvedge.intent.manifest.YamlField;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -40,8 +40,8 @@ public sealed interface DirectorySnapshot {
     public static final Complete EMPTY = new Complete(new TreeMap<>(), new TreeSet<>());
 
     public Complete {
-      files = Immutable.sortedMap(files);
-      tooLong = Immutable.sortedSet(tooLong);
+      files = ImmutableCopies.sortedMap(files);
+      tooLong = ImmutableCopies.sortedSet(tooLong);
     }
 
     /** Returns the names of the files that were added, removed or given other content. */

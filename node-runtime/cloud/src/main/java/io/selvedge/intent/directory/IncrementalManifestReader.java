@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.SortedDeclarationList;
-import io.selvedge.model.Immutable;
+import io.selvedge.intent.SortedManifestObjectList;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.PersistentSortedMap;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +26,7 @@ public final class IncrementalManifestReader {
       PersistentSortedMap.empty();
 
   /** The declarations of {@link #indexedFiles}, which declare no object twice. */
-  private SortedDeclarationList indexed = SortedDeclarationList.EMPTY;
+  private SortedManifestObjectList indexed = SortedManifestObjectList.EMPTY;
 
   private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> indexedFiles = parsed;
 
@@ -47,7 +47,8 @@ public final class IncrementalManifestReader {
     parsed = next;
     files = now;
     var parts =
-        Immutable.concat(List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
+        ImmutableCopies.concat(
+            List.of(ManifestDirectoryReader.oversizedFiles(now)), parsed.values());
     var result =
         new IntentSourceReadResult.Snapshot(
             index(), parts.stream().flatMap(part -> part.rejections().stream()).toList());
@@ -57,7 +58,7 @@ public final class IncrementalManifestReader {
       // The order of the files decides which of two declarations of an object is used.
       return IntentSourceReadResult.Snapshot.concat(parts);
     }
-    indexed = (SortedDeclarationList) result.declarations();
+    indexed = (SortedManifestObjectList) result.declarations();
     indexedFiles = parsed;
     return result;
   }
@@ -74,15 +75,15 @@ public final class IncrementalManifestReader {
   }
 
   /** Returns the declarations of all files, without those whose title is already used. */
-  private SortedDeclarationList index() {
-    var changes = new HashMap<String, @Nullable DeclaredObject>();
+  private SortedManifestObjectList index() {
+    var changes = new HashMap<String, @Nullable DeclaredManifestObject>();
     var changed = parsed.changedKeys(indexedFiles);
     declarations(indexedFiles, changed).forEach(each -> changes.put(each.title(), null));
     declarations(parsed, changed).forEach(each -> changes.put(each.title(), each));
     return indexed.withChanges(changes);
   }
 
-  private static Stream<DeclaredObject> declarations(
+  private static Stream<DeclaredManifestObject> declarations(
       Map<String, IntentSourceReadResult.Snapshot> byFile, List<String> files) {
     return files.stream()
         .flatMap(file -> Stream.ofNullable(byFile.get(file)))

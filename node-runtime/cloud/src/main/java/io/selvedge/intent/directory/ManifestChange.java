@@ -5,7 +5,7 @@ package io.selvedge.intent.directory;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.intent.manifest.YamlField;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -28,8 +28,8 @@ public record ManifestChange(SortedMap<String, byte[]> put, SortedSet<String> re
   public static final ManifestChange NONE = new ManifestChange(new TreeMap<>(), new TreeSet<>());
 
   public ManifestChange {
-    put = Immutable.sortedMap(put);
-    removed = Immutable.sortedSet(removed);
+    put = ImmutableCopies.sortedMap(put);
+    removed = ImmutableCopies.sortedSet(removed);
   }
 
   /**

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.directory;
 
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
-import io.selvedge.intent.manifest.HostResolver;
+import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.YamlField;
 import java.nio.charset.CharacterCodingException;
@@ -58,16 +58,16 @@ public record ManifestDirectoryReader(Path directory) {
   }
 
   /** Returns the intent if all manifests are valid, and otherwise all errors. */
-  public IntentResult read(HostResolver resolver) {
+  public IntentLoadResult read(HostnameResolver resolver) {
     return switch (declared()) {
-      case IntentSourceReadResult.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+      case IntentSourceReadResult.Unreadable(var reason) -> new IntentLoadResult.Unreadable(reason);
       case IntentSourceReadResult.Snapshot whole ->
           EffectiveIntentBuilder.assembleWithoutFallback(name(), whole, resolver).strict();
     };
   }
 
-  public IntentResult read() {
-    return read(HostResolver.system());
+  public IntentLoadResult read() {
+    return read(HostnameResolver.system());
   }
 
   /**

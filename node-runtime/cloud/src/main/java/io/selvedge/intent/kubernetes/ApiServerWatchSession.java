@@ -6,10 +6,10 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watcher;
 import io.fabric8.kubernetes.client.WatcherException;
-import io.selvedge.intent.ApiKind;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.WatchedKubernetesKind;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.PodManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
@@ -50,12 +50,13 @@ final class ApiServerWatchSession implements AutoCloseable {
   private static final int RECHECK_HEARTBEATS = 10;
 
   private final KubeApiClient client;
-  private final ObjectListener listener;
+  private final KubernetesObjectListener listener;
   private final BlockingQueue<SessionEvent> events = new LinkedBlockingQueue<>();
   private final EnumSet<IntentObjectKind> missing = EnumSet.noneOf(IntentObjectKind.class);
 
   /** The kinds whose CRD serves only their earlier API version. */
-  private final Map<IntentObjectKind, ApiKind> earlierVersions = new ConcurrentHashMap<>();
+  private final Map<IntentObjectKind, WatchedKubernetesKind> earlierVersions =
+      new ConcurrentHashMap<>();
 
   private long latestVersion;
   private @Nullable Thread heartbeatThread;
@@ -63,7 +64,8 @@ final class ApiServerWatchSession implements AutoCloseable {
 
   /** An asynchronous event from a watch or from the heartbeat. */
   sealed interface SessionEvent {
-    record WatchUpdateReceived(IntentObjectKind kind, WatchUpdate update) implements SessionEvent {}
+    record WatchUpdateReceived(IntentObjectKind kind, KubernetesWatchUpdate update)
+        implements SessionEvent {}
 
     /** A watch has ended. Updates may have been missed. */
     record WatchEnded(WatcherException cause) implements SessionEvent {}
@@ -72,7 +74,7 @@ final class ApiServerWatchSession implements AutoCloseable {
     record Heartbeat(long version) implements SessionEvent {}
   }
 
-  ApiServerWatchSession(KubeApiConnectionConfig access, ObjectListener listener)
+  ApiServerWatchSession(KubeApiConnectionConfig access, KubernetesObjectListener listener)
       throws IOException {
     this.listener = listener;
     client = new KubeApiClient(access);
@@ -92,8 +94,8 @@ final class ApiServerWatchSession implements AutoCloseable {
    * Lists all objects of a kind, and blocks until the list is complete. An optional kind that is
    * not installed yields an empty list.
    */
-  WatchUpdate list(IntentObjectKind kind) {
-    var objects = new ArrayList<CachedObject>();
+  KubernetesWatchUpdate list(IntentObjectKind kind) {
+    var objects = new ArrayList<CachedKubernetesObject>();
     try {
       latestVersion =
           inServedVersion(
@@ -108,15 +110,17 @@ final class ApiServerWatchSession implements AutoCloseable {
       }
       missing.add(kind);
       if (isDenied) {
-        return new WatchUpdate.ListDenied();
+        return new KubernetesWatchUpdate.ListDenied();
       }
     }
-    listener.onList(kind, objects.stream().map(CachedObject::name).collect(Collectors.toSet()));
-    return new WatchUpdate.FullList(latestVersion, objects);
+    listener.onList(
+        kind, objects.stream().map(CachedKubernetesObject::name).collect(Collectors.toSet()));
+    return new KubernetesWatchUpdate.FullList(latestVersion, objects);
   }
 
   /** Sends a request, and repeats it with the earlier API version if the kind has two. */
-  private long inServedVersion(IntentObjectKind kind, ToLongFunction<ApiKind> request) {
+  private long inServedVersion(
+      IntentObjectKind kind, ToLongFunction<WatchedKubernetesKind> request) {
     try {
       return request.applyAsLong(kind);
     } catch (KubernetesClientException failed) {
@@ -129,7 +133,7 @@ final class ApiServerWatchSession implements AutoCloseable {
     }
   }
 
-  private ApiKind served(IntentObjectKind kind) {
+  private WatchedKubernetesKind served(IntentObjectKind kind) {
     return earlierVersions.getOrDefault(kind, kind);
   }
 
@@ -144,7 +148,7 @@ final class ApiServerWatchSession implements AutoCloseable {
           version,
           (action, object) -> {
             if (action == Watcher.Action.DELETED) {
-              var update = new WatchUpdate.DeletedWhileUnwatched(name(kind, object));
+              var update = new KubernetesWatchUpdate.DeletedWhileUnwatched(name(kind, object));
               events.add(new SessionEvent.WatchUpdateReceived(kind, update));
             }
           },
@@ -265,7 +269,7 @@ final class ApiServerWatchSession implements AutoCloseable {
         : failed;
   }
 
-  private CachedObject toCached(IntentObjectKind kind, GenericKubernetesResource object) {
+  private CachedKubernetesObject toCached(IntentObjectKind kind, GenericKubernetesResource object) {
     var name = name(kind, object);
     var annotations = orEmpty(object.getMetadata().getAnnotations());
     // Omit the UID, because the fabric identifies nodes by name and key. A node may have joined
@@ -305,7 +309,7 @@ final class ApiServerWatchSession implements AutoCloseable {
     manifest.put("metadata", metadata);
     var declared = read(kind, kind.plural() + "/" + name, manifest, object);
     listener.onUpdate(kind, object, declared);
-    return new CachedObject(
+    return new CachedKubernetesObject(
         name,
         version(object),
         declared,
@@ -328,7 +332,8 @@ final class ApiServerWatchSession implements AutoCloseable {
     }
     var declared = ManifestReader.read(location, manifest);
     if (declared.declarations().stream()
-        .anyMatch(each -> each instanceof DeclaredObject.OfPod pod && pod.node().isEmpty())) {
+        .anyMatch(
+            each -> each instanceof DeclaredManifestObject.OfPod pod && pod.node().isEmpty())) {
       return new IntentSourceReadResult.Snapshot(List.of(), List.of());
     }
     if (kind == IntentObjectKind.FABRIC
@@ -384,13 +389,13 @@ final class ApiServerWatchSession implements AutoCloseable {
       IntentObjectKind kind, Watcher.Action action, GenericKubernetesResource object) {
     var update =
         switch (action) {
-          case ADDED, MODIFIED -> new WatchUpdate.Changed(toCached(kind, object));
+          case ADDED, MODIFIED -> new KubernetesWatchUpdate.Changed(toCached(kind, object));
           case DELETED -> {
             var name = name(kind, object);
             listener.onDelete(kind, name);
-            yield new WatchUpdate.Deleted(name, version(object));
+            yield new KubernetesWatchUpdate.Deleted(name, version(object));
           }
-          case BOOKMARK -> new WatchUpdate.Bookmark(version(object));
+          case BOOKMARK -> new KubernetesWatchUpdate.Bookmark(version(object));
           // The client closes the watch after an error and reports the cause to onClose.
           case ERROR -> null;
         };

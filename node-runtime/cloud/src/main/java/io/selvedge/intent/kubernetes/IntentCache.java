@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.kubernetes;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
-import io.selvedge.intent.SortedDeclarationList;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
+import io.selvedge.intent.SortedManifestObjectList;
 import io.selvedge.intent.SourceLocation;
-import io.selvedge.intent.kubernetes.ObjectCache.SuspiciousChange;
+import io.selvedge.intent.kubernetes.KubernetesObjectCache.SuspiciousChange;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -47,20 +47,21 @@ public final class IntentCache {
 
   private static final int MAX_LISTED_NAMES = 5;
 
-  private final Map<IntentObjectKind, ObjectCache> kinds = new EnumMap<>(IntentObjectKind.class);
+  private final Map<IntentObjectKind, KubernetesObjectCache> kinds =
+      new EnumMap<>(IntentObjectKind.class);
   private final Set<IntentObjectKind> listed = new HashSet<>();
   private final Set<IntentObjectKind> denied = EnumSet.noneOf(IntentObjectKind.class);
   private String confirmation = "";
 
   /** The objects of each kind that {@link #declarations} and {@link #problems} reflect. */
-  private final Map<IntentObjectKind, PersistentSortedMap<String, ObjectCache.Entry>> indexed =
-      new EnumMap<>(IntentObjectKind.class);
+  private final Map<IntentObjectKind, PersistentSortedMap<String, KubernetesObjectCache.Entry>>
+      indexed = new EnumMap<>(IntentObjectKind.class);
 
   /** The objects that have an anomaly or a rejection, by kind and name. */
-  private final Map<IntentObjectKind, SortedMap<String, ObjectCache.Entry>> problems =
+  private final Map<IntentObjectKind, SortedMap<String, KubernetesObjectCache.Entry>> problems =
       new EnumMap<>(IntentObjectKind.class);
 
-  private SortedDeclarationList declarations = SortedDeclarationList.EMPTY;
+  private SortedManifestObjectList declarations = SortedManifestObjectList.EMPTY;
 
   /**
    * Creates the cache.
@@ -72,13 +73,13 @@ public final class IntentCache {
    */
   public IntentCache(
       Set<IntentObjectKind> watchedKinds,
-      Collection<DeclaredObject> before,
+      Collection<DeclaredManifestObject> before,
       long previousVersion,
       Supplier<BulkDeletionLimit> limit) {
     for (var kind : watchedKinds) {
       kinds.put(
           kind,
-          new ObjectCache(
+          new KubernetesObjectCache(
               byName(kind, before),
               previousVersion,
               kind == IntentObjectKind.NODE ? limit.get() : BulkDeletionLimit.none()));
@@ -88,10 +89,10 @@ public final class IntentCache {
     }
   }
 
-  private static Map<String, DeclaredObject> byName(
-      IntentObjectKind kind, Collection<DeclaredObject> all) {
+  private static Map<String, DeclaredManifestObject> byName(
+      IntentObjectKind kind, Collection<DeclaredManifestObject> all) {
     var prefix = kind.kindName() + " ";
-    var objects = new HashMap<String, DeclaredObject>();
+    var objects = new HashMap<String, DeclaredManifestObject>();
     for (var each : all) {
       var title = each.title();
       if (title.startsWith(prefix)) {
@@ -102,11 +103,11 @@ public final class IntentCache {
   }
 
   /** Returns whether the stored objects reflect every valid change and deletion of a kind. */
-  boolean matches(IntentObjectKind kind, Collection<DeclaredObject> stored) {
+  boolean matches(IntentObjectKind kind, Collection<DeclaredManifestObject> stored) {
     return of(kind).matches(byName(kind, stored));
   }
 
-  /** See {@link ObjectCache#acceptedUpTo}. */
+  /** See {@link KubernetesObjectCache#acceptedUpTo}. */
   public void acceptedUpTo(IntentObjectKind kind, long version) {
     of(kind).acceptedUpTo(version);
   }
@@ -118,7 +119,7 @@ public final class IntentCache {
         : 0;
   }
 
-  /** See {@link ObjectCache#replayVersion}. */
+  /** See {@link KubernetesObjectCache#replayVersion}. */
   long replayVersion(IntentObjectKind kind) {
     return of(kind).replayVersion();
   }
@@ -129,12 +130,13 @@ public final class IntentCache {
     return fabrics.isEmpty() || !fabrics.stream().allMatch(IntentCache::disablesPolicies);
   }
 
-  private static boolean disablesPolicies(ObjectCache.Entry entry) {
+  private static boolean disablesPolicies(KubernetesObjectCache.Entry entry) {
     return entry.anomaly() == null
         && entry.declared() != null
         && entry.declared().declarations().stream()
             .anyMatch(each ->
-                each instanceof DeclaredObject.OfFabric fabric && !fabric.enforcesPolicies());
+                each instanceof DeclaredManifestObject.OfFabric fabric
+                    && !fabric.enforcesPolicies());
   }
 
   /** Stops waiting for a list of a kind that is not needed. Its cached objects remain. */
@@ -148,24 +150,26 @@ public final class IntentCache {
     return of(kind).version();
   }
 
-  public void apply(IntentObjectKind kind, WatchUpdate update, Instant now) {
+  public void apply(IntentObjectKind kind, KubernetesWatchUpdate update, Instant now) {
     of(kind).apply(update, mayBeEmpty(kind), now);
     if (!kind.isSupported()) {
       // These objects have no effect, so there is no earlier state to protect.
       of(kind).confirm();
     }
     switch (update) {
-      case WatchUpdate.ListDenied _ -> {
+      case KubernetesWatchUpdate.ListDenied _ -> {
         listed.add(kind);
         denied.add(kind);
       }
-      case WatchUpdate.FullList(_, var objects) -> {
+      case KubernetesWatchUpdate.FullList(_, var objects) -> {
         listed.add(kind);
         denied.remove(kind);
         objects.forEach(this::readConfirmation);
       }
-      case WatchUpdate.Changed(var object) -> readConfirmation(object);
-      case WatchUpdate.Deleted _, WatchUpdate.DeletedWhileUnwatched _, WatchUpdate.Bookmark _ -> {}
+      case KubernetesWatchUpdate.Changed(var object) -> readConfirmation(object);
+      case KubernetesWatchUpdate.Deleted _,
+          KubernetesWatchUpdate.DeletedWhileUnwatched _,
+          KubernetesWatchUpdate.Bookmark _ -> {}
     }
     applyConfirmation();
   }
@@ -188,7 +192,7 @@ public final class IntentCache {
    * deletions are pending.
    */
   Instant due() {
-    return Collections.min(kinds.values().stream().map(ObjectCache::due).toList());
+    return Collections.min(kinds.values().stream().map(KubernetesObjectCache::due).toList());
   }
 
   /**
@@ -202,11 +206,11 @@ public final class IntentCache {
 
   private void applyConfirmation() {
     if (!confirmation.isEmpty() && confirmation.equals(confirmationCode())) {
-      kinds.values().forEach(ObjectCache::confirm);
+      kinds.values().forEach(KubernetesObjectCache::confirm);
     }
   }
 
-  private void readConfirmation(CachedObject object) {
+  private void readConfirmation(CachedKubernetesObject object) {
     if (!object.confirmation().isEmpty()) {
       confirmation = object.confirmation();
     }
@@ -240,7 +244,7 @@ public final class IntentCache {
   }
 
   /** Processes the changed objects of a kind, and returns all its objects that have problems. */
-  private SortedMap<String, ObjectCache.Entry> index(IntentObjectKind kind) {
+  private SortedMap<String, KubernetesObjectCache.Entry> index(IntentObjectKind kind) {
     var before = indexed.getOrDefault(kind, PersistentSortedMap.empty());
     var now = of(kind).objects();
     var own = problems.computeIfAbsent(kind, _ -> new TreeMap<>());
@@ -264,7 +268,8 @@ public final class IntentCache {
     return own;
   }
 
-  private static List<DeclaredObject> accepted(ObjectCache.@Nullable Entry entry) {
+  private static List<DeclaredManifestObject> accepted(
+      KubernetesObjectCache.@Nullable Entry entry) {
     return entry == null || entry.anomaly() != null || entry.declared() == null
         ? List.of()
         : entry.declared().declarations();
@@ -272,7 +277,7 @@ public final class IntentCache {
 
   private static Rejection denied(IntentObjectKind kind) {
     return new Rejection(
-        DeclaredObject.key(kind.kindName(), ""),
+        DeclaredManifestObject.key(kind.kindName(), ""),
         new SourceLocation(kind.plural(), 0, 0, "")
             .error(
                 (kind.isSupported()
@@ -295,7 +300,7 @@ public final class IntentCache {
             .filter(each -> each.getValue().anomaly() == anomaly)
             .map(Map.Entry::getKey)
             .toList();
-    var list = Texts.abbreviate(names, MAX_LISTED_NAMES);
+    var list = TextFormatting.abbreviate(names, MAX_LISTED_NAMES);
     var problem =
         switch (anomaly) {
           case MASS_DELETION ->
@@ -329,10 +334,10 @@ public final class IntentCache {
             .as(ManifestError.Category.UNCONFIRMED);
     var restriction =
         anomaly == SuspiciousChange.MASS_DELETION
-            ? new RejectedChangeAccessRemoval.NodeDeleted()
+            ? new RestrictionsFromInvalidManifest.NodeDeleted()
             : null;
     return names.stream()
-        .map(name -> DeclaredObject.key(kind.kindName(), name))
+        .map(name -> DeclaredManifestObject.key(kind.kindName(), name))
         .map(key -> new Rejection(key, error, restriction))
         .toList();
   }
@@ -363,7 +368,7 @@ public final class IntentCache {
     return anomalies.isEmpty() ? "" : HexFormat.of().toHexDigits(anomalies.toString().hashCode());
   }
 
-  private ObjectCache of(IntentObjectKind kind) {
+  private KubernetesObjectCache of(IntentObjectKind kind) {
     var cache = kinds.get(kind);
     if (cache == null) {
       throw new AssertionError(kind);

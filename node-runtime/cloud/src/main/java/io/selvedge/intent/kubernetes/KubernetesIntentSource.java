@@ -3,7 +3,7 @@
 package io.selvedge.intent.kubernetes;
 
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -59,9 +59,9 @@ public final class KubernetesIntentSource implements IntentSource {
 
   private final KubeApiConnectionConfig access;
   private final Set<IntentObjectKind> kinds;
-  private final ObjectListener objects;
-  private final AcceptedResourceVersionFile versionFile;
-  private final Function<List<IntentObjectKind>, List<DeclaredObject>> stored;
+  private final KubernetesObjectListener objects;
+  private final ResourceVersionCheckpointFile versionFile;
+  private final Function<List<IntentObjectKind>, List<DeclaredManifestObject>> stored;
   private final IntentCache cache;
 
   /** The stored accepted versions of the kinds whose rollback could lift isolation. */
@@ -90,10 +90,10 @@ public final class KubernetesIntentSource implements IntentSource {
   public KubernetesIntentSource(
       KubeApiConnectionConfig access,
       Set<IntentObjectKind> kinds,
-      Function<List<IntentObjectKind>, List<DeclaredObject>> stored,
-      AcceptedResourceVersionFile versionFile,
+      Function<List<IntentObjectKind>, List<DeclaredManifestObject>> stored,
+      ResourceVersionCheckpointFile versionFile,
       double maxRemovalFraction,
-      ObjectListener objects) {
+      KubernetesObjectListener objects) {
     this.access = access;
     this.kinds = kinds;
     this.objects = objects;
@@ -109,7 +109,7 @@ public final class KubernetesIntentSource implements IntentSource {
     // The versions describe the stored objects, so they are useless if those were lost.
     boolean hasStored =
         before.stream().anyMatch(each -> IntentObjectKind.isPolicyKey(each.key()))
-            && before.stream().anyMatch(DeclaredObject.OfFabric.class::isInstance);
+            && before.stream().anyMatch(DeclaredManifestObject.OfFabric.class::isInstance);
     for (var kind : kinds) {
       if (kind.isPolicy()
           || kind == IntentObjectKind.NAMESPACE
@@ -195,7 +195,7 @@ public final class KubernetesIntentSource implements IntentSource {
       watched.add(kind);
       var update = session.list(kind);
       cache.apply(kind, update, now());
-      if (update instanceof WatchUpdate.FullList all) {
+      if (update instanceof KubernetesWatchUpdate.FullList all) {
         latestVersion = all.version();
       }
     }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 
 /**
  * Parses Calico's IPPool and IPAMBlock objects, which describe how Calico allocates pod addresses.
@@ -13,11 +13,11 @@ final class CalicoManifestParser {
 
   private CalicoManifestParser() {}
 
-  static DeclaredObject block(YamlField document) throws ManifestException {
+  static DeclaredManifestObject block(YamlField document) throws ManifestException {
     var name = name(document);
     var spec = document.get("spec", "spec: { cidr: 10.244.0.0/26, affinity: \"host:cloud1\" }");
     var node = spec.text("affinity");
-    return new DeclaredObject.OfCalicoBlock(
+    return new DeclaredManifestObject.OfCalicoBlock(
         ManifestValueParser.name(name),
         name.location(),
         node.startsWith(HOST_PREFIX) ? node.substring(HOST_PREFIX.length()) : "",
@@ -25,10 +25,10 @@ final class CalicoManifestParser {
         document.usedManifest());
   }
 
-  static DeclaredObject pool(YamlField document) throws ManifestException {
+  static DeclaredManifestObject pool(YamlField document) throws ManifestException {
     var name = name(document);
     var spec = document.get("spec", "spec: { cidr: 10.244.0.0/16 }");
-    return new DeclaredObject.OfCalicoPool(
+    return new DeclaredManifestObject.OfCalicoPool(
         ManifestValueParser.name(name),
         name.location(),
         spec.flag("disabled", false)

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObject.Connector;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.DeclaredManifestObject.Connector;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.Intent.PodPool;
-import io.selvedge.model.NodeSelection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,7 +55,7 @@ final class CustomResourceParser {
 
   private CustomResourceParser() {}
 
-  static DeclaredObject community(YamlField document) throws ManifestException {
+  static DeclaredManifestObject community(YamlField document) throws ManifestException {
     var name = name(document);
     var spec = document.section("spec");
     var selection = selection(spec);
@@ -78,7 +78,7 @@ final class CustomResourceParser {
               + " characters",
           "list the members in another Community, or shorten the name");
     }
-    return new DeclaredObject.OfCommunity(
+    return new DeclaredManifestObject.OfCommunity(
         ManifestValueParser.name(name),
         name.location(),
         members,
@@ -86,13 +86,13 @@ final class CustomResourceParser {
         document.usedManifest());
   }
 
-  private static NodeSelection selection(YamlField spec) throws ManifestException {
+  private static CommunityNodeSelector selection(YamlField spec) throws ManifestException {
     var selector =
         spec.allowOnly(Set.of("members", "nodeSelector", "splitBy")).find("nodeSelector");
     var splitBy = spec.find("splitBy");
     return selector == null && splitBy == null
-        ? NodeSelection.NONE
-        : new NodeSelection(
+        ? CommunityNodeSelector.NONE
+        : new CommunityNodeSelector(
             LabelAndSelectorParser.selector(selector),
             splitBy == null ? "" : LabelAndSelectorParser.key(splitBy.locatedText()));
   }
@@ -102,9 +102,9 @@ final class CustomResourceParser {
    * has none. Returns null if a misspelled field or a value of the wrong type hides the list, so
    * that a typing error does not disconnect all members.
    */
-  static @Nullable RejectedChangeAccessRemoval listedMembers(YamlField document) {
+  static @Nullable RestrictionsFromInvalidManifest listedMembers(YamlField document) {
     var listed = new HashSet<String>();
-    var selection = NodeSelection.NONE;
+    var selection = CommunityNodeSelector.NONE;
     try {
       if (document.get("metadata", "").find("deletionTimestamp") == null) {
         var spec = document.get("spec", "");
@@ -118,13 +118,13 @@ final class CustomResourceParser {
         } catch (ManifestException _) {
           return spec.find("members") == null
               ? null
-              : new RejectedChangeAccessRemoval.ReducedMembers(listed, null);
+              : new RestrictionsFromInvalidManifest.ReducedMembers(listed, null);
         }
       }
     } catch (ManifestException _) {
       return null; // The caller already reports the first error of the Community.
     }
-    return new RejectedChangeAccessRemoval.ReducedMembers(listed, selection);
+    return new RestrictionsFromInvalidManifest.ReducedMembers(listed, selection);
   }
 
   /**
@@ -132,7 +132,7 @@ final class CustomResourceParser {
    * the declaration, because they are results that a controller writes. Early versions of FabEdge
    * wrote {@code endPoints}.
    */
-  static DeclaredObject cluster(YamlField document) throws ManifestException {
+  static DeclaredManifestObject cluster(YamlField document) throws ManifestException {
     var name = name(document);
     var spec =
         document
@@ -166,7 +166,7 @@ final class CustomResourceParser {
           "must list at most %d CIDRs".formatted(ClusterSetAdmission.MAX_POD_CIDRS),
           "list fewer, larger CIDRs");
     }
-    return new DeclaredObject.OfMemberCluster(
+    return new DeclaredManifestObject.OfMemberCluster(
         ManifestValueParser.clusterName(name),
         name.location(),
         podCidrs,
@@ -185,7 +185,7 @@ final class CustomResourceParser {
     return widest;
   }
 
-  static DeclaredObject fabric(
+  static DeclaredManifestObject fabric(
       YamlField document, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
       throws ManifestException {
     var name = name(document);
@@ -244,7 +244,7 @@ final class CustomResourceParser {
     var pools = spec.items("podPools", CustomResourceParser::podPool);
     var remoteCidrs = RemoteClusterCidrParser.remoteCidrs(spec.find("remoteCIDRs"));
     var policies = spec.section("networkPolicy");
-    return new DeclaredObject.OfFabric(
+    return new DeclaredManifestObject.OfFabric(
         ManifestValueParser.clusterName(name),
         name.location(),
         ManifestValueParser.cidrs(clusterCidrs),
@@ -317,24 +317,25 @@ final class CustomResourceParser {
     };
   }
 
-  private static DeclaredObject.NodeCidrs nodeCidrs(@Nullable YamlField field)
+  private static DeclaredManifestObject.NodeCidrs nodeCidrs(@Nullable YamlField field)
       throws ManifestException {
     if (field == null) {
-      return DeclaredObject.NodeCidrs.NONE;
+      return DeclaredManifestObject.NodeCidrs.NONE;
     }
     var cloud = field.allowOnly(Set.of("cloud", "edges")).get("cloud", "cloud: [10.0.0.0/24]");
     cloud.nonEmptyItems();
     var edges = field.find("edges");
-    return new DeclaredObject.NodeCidrs(ranges(cloud), edges == null ? List.of() : ranges(edges));
+    return new DeclaredManifestObject.NodeCidrs(
+        ranges(cloud), edges == null ? List.of() : ranges(edges));
   }
 
   private static List<Cidr> ranges(YamlField list) throws ManifestException {
     return ManifestValueParser.cidrs(list).stream().map(ValueWithLocation::value).toList();
   }
 
-  static DeclaredObject lab(YamlField document) throws ManifestException {
+  static DeclaredManifestObject lab(YamlField document) throws ManifestException {
     var name = document.get("metadata", "metadata: { name: demo }").get("name", "name: demo");
-    return new DeclaredObject.OfLab(name.text(), name.location());
+    return new DeclaredManifestObject.OfLab(name.text(), name.location());
   }
 
   private static @Nullable ValueWithLocation<Cidr> fabricCidr(@Nullable YamlField field)

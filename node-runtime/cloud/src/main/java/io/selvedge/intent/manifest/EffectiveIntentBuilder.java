@@ -3,13 +3,13 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
-import io.selvedge.intent.SortedDeclarationList;
+import io.selvedge.intent.LastGoodManifestObjects;
+import io.selvedge.intent.SortedManifestObjectList;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.PolicyIntent;
 import java.io.IOException;
@@ -43,15 +43,15 @@ public final class EffectiveIntentBuilder {
   /** The key that represents the objects whose keys were lost with them. */
   private static final String LOST_OBJECTS = "lost objects";
 
-  private final LastGoodObjectsFile file;
-  private final HostResolver resolver;
+  private final LastGoodManifestsFile file;
+  private final HostnameResolver resolver;
   private final IntentHash hash = new IntentHash();
   private final IntentAssembler.Cache memory = new IntentAssembler.Cache();
-  private final InvertedIndex<String, DeclaredObject> declaredHosts =
+  private final InvertedIndex<String, DeclaredManifestObject> declaredHosts =
       new InvertedIndex<>(node -> node.hosts().toList());
-  private final InvertedIndex<String, DeclaredObject> acceptedHosts =
+  private final InvertedIndex<String, DeclaredManifestObject> acceptedHosts =
       new InvertedIndex<>(node -> node.hosts().toList());
-  private volatile LastGoodObjects lastGood;
+  private volatile LastGoodManifestObjects lastGood;
 
   /** The error in the stored policies, until it is recorded in the damage marker. */
   private @Nullable String unrecordedDamage;
@@ -61,8 +61,8 @@ public final class EffectiveIntentBuilder {
    *
    * @param file the file that stores the last good objects
    */
-  public EffectiveIntentBuilder(Path file, HostResolver resolver) {
-    this.file = new LastGoodObjectsFile(file);
+  public EffectiveIntentBuilder(Path file, HostnameResolver resolver) {
+    this.file = new LastGoodManifestsFile(file);
     this.resolver = resolver;
     var content = this.file.read();
     this.lastGood = content.objects();
@@ -105,7 +105,7 @@ public final class EffectiveIntentBuilder {
     if (mayHaveLostObjects()) {
       keys.add(LOST_OBJECTS);
       for (var object : accepted()) {
-        if (object instanceof DeclaredObject.OfPolicy policy && !policy.isSubstitute()) {
+        if (object instanceof DeclaredManifestObject.OfPolicy policy && !policy.isSubstitute()) {
           keys.add(policy.key());
         }
       }
@@ -118,17 +118,17 @@ public final class EffectiveIntentBuilder {
   }
 
   /** Returns the {@link IntentHash} of the given accepted objects. */
-  public String id(LastGoodObjects good) {
+  public String id(LastGoodManifestObjects good) {
     return hash.update(good);
   }
 
   /** Returns the objects that are accepted and stored. Any thread may call this method. */
-  public List<DeclaredObject> accepted() {
+  public List<DeclaredManifestObject> accepted() {
     return lastGood.objects().values().stream().toList();
   }
 
   /** Returns the {@link #accepted} objects of some kinds, without visiting the others. */
-  public List<DeclaredObject> acceptedOfKinds(List<IntentObjectKind> kinds) {
+  public List<DeclaredManifestObject> acceptedOfKinds(List<IntentObjectKind> kinds) {
     return lastGood.ofKinds(kinds);
   }
 
@@ -136,9 +136,9 @@ public final class EffectiveIntentBuilder {
    * Returns the intent built from the stored last good objects, for callers that cannot read the
    * source. Its network policies are unknown unless they and their pods were stored intact.
    */
-  public IntentResult stored(String source) {
+  public IntentLoadResult stored(String source) {
     var result = preview(source, new IntentSourceReadResult.Snapshot(accepted(), List.of()));
-    if (result instanceof IntentResult.Loaded(var intent, var errors, var good)) {
+    if (result instanceof IntentLoadResult.Loaded(var intent, var errors, var good)) {
       var policies = intent.policies();
       boolean isIncomplete =
           policies.listsAllPods()
@@ -146,7 +146,7 @@ public final class EffectiveIntentBuilder {
                   || policies.namespaces().isEmpty()
                   || policies.policies().isEmpty());
       if (policies.enabled() && (isIncomplete || !file.hasPolicies() || mayHaveLostObjects())) {
-        return new IntentResult.Loaded(intent.withPolicies(PolicyIntent.UNKNOWN), errors, good);
+        return new IntentLoadResult.Loaded(intent.withPolicies(PolicyIntent.UNKNOWN), errors, good);
       }
     }
     return result;
@@ -159,10 +159,10 @@ public final class EffectiveIntentBuilder {
    * @throws IOException if the accepted objects cannot be stored, in which case the change must not
    *     be applied
    */
-  public IntentResult update(String source, IntentSourceReadResult.Snapshot declared)
+  public IntentLoadResult update(String source, IntentSourceReadResult.Snapshot declared)
       throws IOException {
     var result = preview(source, declared);
-    if (result instanceof IntentResult.Loaded(_, _, var good)) {
+    if (result instanceof IntentLoadResult.Loaded(_, _, var good)) {
       if (unrecordedDamage != null) {
         AtomicFile.writeSecret(file.damageMarker(), unrecordedDamage + "\n");
         unrecordedDamage = null;
@@ -176,9 +176,9 @@ public final class EffectiveIntentBuilder {
   }
 
   /** Assembles the intent like {@link #update}, but stores nothing. */
-  public IntentResult preview(String source, IntentSourceReadResult declared) {
+  public IntentLoadResult preview(String source, IntentSourceReadResult declared) {
     return switch (declared) {
-      case IntentSourceReadResult.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
+      case IntentSourceReadResult.Unreadable(var reason) -> new IntentLoadResult.Unreadable(reason);
       case IntentSourceReadResult.Snapshot whole -> assemble(source, whole);
     };
   }
@@ -187,27 +187,28 @@ public final class EffectiveIntentBuilder {
    * Resolves the host names and assembles the desired state from the given objects alone. Invalid
    * objects do not fall back to an earlier valid version.
    */
-  public static IntentResult assembleWithoutFallback(
-      String source, IntentSourceReadResult.Snapshot declared, HostResolver resolver) {
-    var hosts = declared.declarations().stream().flatMap(DeclaredObject::hosts).toList();
+  public static IntentLoadResult assembleWithoutFallback(
+      String source, IntentSourceReadResult.Snapshot declared, HostnameResolver resolver) {
+    var hosts = declared.declarations().stream().flatMap(DeclaredManifestObject::hosts).toList();
     var addresses = resolver.resolveAll(hosts, new TreeMap<>());
-    return IntentAssembler.assemble(source, declared, LastGoodObjects.EMPTY.with(addresses));
+    return IntentAssembler.assemble(
+        source, declared, LastGoodManifestObjects.EMPTY.with(addresses));
   }
 
-  private IntentResult assemble(String source, IntentSourceReadResult.Snapshot declared) {
+  private IntentLoadResult assemble(String source, IntentSourceReadResult.Snapshot declared) {
     var hosts = new TreeSet<>(acceptedHosts.terms(lastGood.ofKind(IntentObjectKind.NODE)));
     var others = new ArrayList<>(lastGood.ofKinds(List.of(IntentObjectKind.FABRIC)));
-    if (declared.declarations() instanceof SortedDeclarationList) {
+    if (declared.declarations() instanceof SortedManifestObjectList) {
       hosts.addAll(declaredHosts.terms(declared.byTitle(IntentObjectKind.NODE)));
       others.addAll(declared.ofKinds(List.of(IntentObjectKind.FABRIC)));
     } else {
       others.addAll(declared.declarations());
     }
-    others.stream().flatMap(DeclaredObject::hosts).forEach(hosts::add);
+    others.stream().flatMap(DeclaredManifestObject::hosts).forEach(hosts::add);
     var now = lastGood.with(resolver.resolveAll(hosts, lastGood.hosts()));
     var result = IntentAssembler.assemble(source, declared, now, memory);
     boolean isUnsafe =
-        !lastGood.objects().containsKey(DeclaredObject.key("Fabric", ""))
+        !lastGood.objects().containsKey(DeclaredManifestObject.key("Fabric", ""))
             && dropsObject(source, declared.essential(), now);
     return isUnsafe ? result.strict() : result;
   }
@@ -217,13 +218,13 @@ public final class EffectiveIntentBuilder {
    * not omitted.
    */
   private static boolean dropsObject(
-      String source, IntentSourceReadResult.Snapshot declared, LastGoodObjects last) {
+      String source, IntentSourceReadResult.Snapshot declared, LastGoodManifestObjects last) {
     return !(IntentAssembler.assemble(source, declared, last)
-            instanceof IntentResult.Loaded(_, _, var good))
+            instanceof IntentLoadResult.Loaded(_, _, var good))
         || declared.rejections().stream()
             .anyMatch(rejection -> !good.objects().containsKey(rejection.key()))
         || declared.declarations().stream()
-            .filter(each -> !(each instanceof DeclaredObject.OfLab))
+            .filter(each -> !(each instanceof DeclaredManifestObject.OfLab))
             .anyMatch(each -> !good.containsSame(each));
   }
 }

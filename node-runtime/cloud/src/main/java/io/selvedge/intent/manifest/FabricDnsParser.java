@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -23,9 +23,9 @@ final class FabricDnsParser {
 
   private FabricDnsParser() {}
 
-  static FabricDns parse(@Nullable YamlField dns) throws ManifestException {
+  static FabricDnsSettings parse(@Nullable YamlField dns) throws ManifestException {
     if (dns == null) {
-      return FabricDns.DEFAULT;
+      return FabricDnsSettings.DEFAULT;
     }
     dns.allowOnly(Set.of(STUB_DOMAINS, UPSTREAM_SERVERS, REDIRECT));
     var forwards = new TreeMap<String, List<String>>();
@@ -45,19 +45,19 @@ final class FabricDnsParser {
     }
     var upstreams = dns.find(UPSTREAM_SERVERS);
     if (upstreams != null && !upstreams.items().isEmpty()) {
-      forwards.put(FabricDns.ROOT_ZONE, servers(upstreams));
+      forwards.put(FabricDnsSettings.ROOT_ZONE, servers(upstreams));
     }
-    return new FabricDns(forwards, !dns.flag(REDIRECT, true));
+    return new FabricDnsSettings(forwards, !dns.flag(REDIRECT, true));
   }
 
   private static String zone(String name, YamlField field) throws ManifestException {
     var zone = name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
-    if (!FabricDns.isZone(zone)) {
+    if (!FabricDnsSettings.isZone(zone)) {
       throw field.fault(
           "'%s' is not a valid stub domain".formatted(name),
           ("use a domain name of at most %d characters, such as corp.example, which"
                   + " includes its subdomains; use %s for all other names")
-              .formatted(FabricDns.MAX_ZONE_LENGTH, UPSTREAM_SERVERS));
+              .formatted(FabricDnsSettings.MAX_ZONE_LENGTH, UPSTREAM_SERVERS));
     }
     if (LOCAL_ZONES.stream().anyMatch(("." + zone)::endsWith)) {
       throw field.fault(
@@ -89,7 +89,7 @@ final class FabricDnsParser {
   private static boolean isServer(YamlField item) throws ManifestException {
     var text = item.text();
     try {
-      var server = FabricDns.parseServer(text);
+      var server = FabricDnsSettings.parseServer(text);
       // The JDK also accepts abbreviated IPv4 addresses, such as 10.53, and interface names.
       return text.matches("(\\d+\\.){3}\\d+(:\\d+)?|[\\[\\]\\p{XDigit}]*(:[\\]\\p{XDigit}]*){2,}")
           && server.port() != 0

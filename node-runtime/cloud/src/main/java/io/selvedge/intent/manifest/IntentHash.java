@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.model.Digests;
 import java.util.HexFormat;
 
@@ -12,17 +12,17 @@ import java.util.HexFormat;
  * release, regardless of their source files and of the addresses to which host names resolve.
  */
 public final class IntentHash {
-  private LastGoodObjects current = LastGoodObjects.EMPTY;
+  private LastGoodManifestObjects current = LastGoodManifestObjects.EMPTY;
 
   /** The sum of the hashes of the current objects, which one object can update. */
   private long sum;
 
-  public static String of(LastGoodObjects good) {
+  public static String of(LastGoodManifestObjects good) {
     return new IntentHash().update(good);
   }
 
   /** Returns the hash, and visits only the objects that changed since the previous call. */
-  String update(LastGoodObjects good) {
+  String update(LastGoodManifestObjects good) {
     sum +=
         good.changedKeys(current).stream()
             .mapToLong(key -> hash(good, key) - hash(current, key))
@@ -31,7 +31,7 @@ public final class IntentHash {
     return Digests.shortHex(Long.toString(sum));
   }
 
-  private static long hash(LastGoodObjects good, String key) {
+  private static long hash(LastGoodManifestObjects good, String key) {
     var object = good.objects().get(key);
     return object == null
         ? 0

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.model.DidYouMean;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ public final class ManifestReader {
   /** Parses a file whose objects are meant for a Kubernetes API server, or for a directory. */
   public static IntentSourceReadResult.Snapshot read(
       String file, String text, boolean fromKubernetes) {
-    var declarations = new ArrayList<DeclaredObject>();
+    var declarations = new ArrayList<DeclaredManifestObject>();
     var rejections = new ArrayList<Rejection>();
     var documents = new AtomicInteger();
     try {
@@ -55,7 +55,9 @@ public final class ManifestReader {
       // A blank file may be in the middle of being written, unlike a file with comments.
       rejections.add(
           new Rejection(
-              "", error, text.isBlank() ? null : new RejectedChangeAccessRemoval.FileFullyRead()));
+              "",
+              error,
+              text.isBlank() ? null : new RestrictionsFromInvalidManifest.FileFullyRead()));
     }
     return new IntentSourceReadResult.Snapshot(declarations, rejections);
   }
@@ -66,7 +68,7 @@ public final class ManifestReader {
    * @param location the name that errors use for the object
    */
   public static IntentSourceReadResult.Snapshot read(String location, Map<String, ?> object) {
-    var declarations = new ArrayList<DeclaredObject>();
+    var declarations = new ArrayList<DeclaredManifestObject>();
     var rejections = new ArrayList<Rejection>();
     read(YamlField.of(location, object), true, declarations, rejections);
     return new IntentSourceReadResult.Snapshot(declarations, rejections);
@@ -75,7 +77,7 @@ public final class ManifestReader {
   private static void read(
       YamlField document,
       boolean fromKubernetes,
-      List<DeclaredObject> declarations,
+      List<DeclaredManifestObject> declarations,
       List<Rejection> rejections) {
     try {
       for (var object : UnvalidatedManifestObject.of(document)) {
@@ -95,10 +97,10 @@ public final class ManifestReader {
   }
 
   /** Returns the part of an invalid object that removes access, or null if there is none. */
-  private static @Nullable RejectedChangeAccessRemoval restriction(
+  private static @Nullable RestrictionsFromInvalidManifest restriction(
       UnvalidatedManifestObject object) {
     if (object.key().isEmpty()) {
-      return new RejectedChangeAccessRemoval.FileFullyRead();
+      return new RestrictionsFromInvalidManifest.FileFullyRead();
     }
     return switch (object.kind()) {
       case "Community" -> CustomResourceParser.listedMembers(object.fields());
@@ -108,7 +110,7 @@ public final class ManifestReader {
     };
   }
 
-  private static @Nullable RejectedChangeAccessRemoval invalidPolicy(
+  private static @Nullable RestrictionsFromInvalidManifest invalidPolicy(
       UnvalidatedManifestObject object) {
     var kind =
         object.kind().equals("NetworkPolicy")
@@ -117,7 +119,7 @@ public final class ManifestReader {
     var substitute = PolicyManifestParser.substitute(object.fields(), kind.isNamespaced());
     return substitute == null || isOfOtherGroup(object, kind)
         ? null
-        : new RejectedChangeAccessRemoval.InvalidPolicy(substitute);
+        : new RestrictionsFromInvalidManifest.InvalidPolicy(substitute);
   }
 
   /** Returns whether another API, such as Calico's, uses the name of the kind for this object. */
@@ -136,7 +138,7 @@ public final class ManifestReader {
    * @param onIgnored receives an error for each part that is ignored while the rest of the object
    *     is accepted
    */
-  static DeclaredObject declaration(
+  static DeclaredManifestObject declaration(
       UnvalidatedManifestObject object, boolean fromKubernetes, Consumer<ManifestError> onIgnored)
       throws ManifestException {
     var fields = object.fields();

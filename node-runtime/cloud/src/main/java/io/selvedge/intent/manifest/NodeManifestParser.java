@@ -2,18 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -63,7 +63,7 @@ public final class NodeManifestParser {
 
   private NodeManifestParser() {}
 
-  static DeclaredObject read(YamlField document, Consumer<ManifestError> onIgnored)
+  static DeclaredManifestObject read(YamlField document, Consumer<ManifestError> onIgnored)
       throws ManifestException {
     var metadata = document.get("metadata", "metadata: { name: edge1 }");
     var nameField = metadata.get("name", "name: edge1");
@@ -87,8 +87,8 @@ public final class NodeManifestParser {
             ValueWithLocation.values(podCidrs),
             publicAddresses.addresses(),
             new TreeSet<>(),
-            new CloudToEdgeAccess(
-                isDenied(labels.find(CloudToEdgeAccess.LABEL)),
+            new CloudToEdgeAccessSettings(
+                isDenied(labels.find(CloudToEdgeAccessSettings.LABEL)),
                 new TreeSet<>(internalAddresses(document.section("status")))),
             publicAddresses.port());
     var tunnels =
@@ -98,14 +98,14 @@ public final class NodeManifestParser {
             .toList();
     boolean annotated = subnets != null && !podCidrs.isEmpty();
     var marks =
-        new DeclaredObject.CniMetadata(
+        new DeclaredManifestObject.CniMetadata(
             labels.find(AUTHORITY) != null,
             annotated,
             annotated
                 ? List.copyOf(ValueWithLocation.values(podCidrs(document.section("spec"))))
                 : List.of(),
             firstOfEachFamily(tunnels));
-    return new DeclaredObject.OfNode(
+    return new DeclaredManifestObject.OfNode(
         node,
         nameField.location(),
         podCidrs,
@@ -131,17 +131,17 @@ public final class NodeManifestParser {
    * Reads the readiness and the labels of an invalid Node. Labels that cannot be read grant no
    * access.
    */
-  static RejectedChangeAccessRemoval accessLabels(YamlField document) {
+  static RestrictionsFromInvalidManifest accessLabels(YamlField document) {
     try {
       var fields = document.get("metadata", "").section("labels").fields();
-      var cloud = fields.get(CloudToEdgeAccess.LABEL);
-      return new RejectedChangeAccessRemoval.NodeLabels(
+      var cloud = fields.get(CloudToEdgeAccessSettings.LABEL);
+      return new RestrictionsFromInvalidManifest.NodeLabels(
           cloud != null && !(cloud.isText() && cloud.text().equals("true")),
           fields.containsKey(IntentAssembler.RELAY_LABEL),
           isReadinessUnknown(document.section("status")),
           validLabels(document.get("metadata", "")));
     } catch (ManifestException _) {
-      return new RejectedChangeAccessRemoval.NodeLabels(true, false, false, null);
+      return new RestrictionsFromInvalidManifest.NodeLabels(true, false, false, null);
     }
   }
 
@@ -190,22 +190,22 @@ public final class NodeManifestParser {
     return uid == null ? "" : ManifestValueParser.labelValue(uid.locatedText());
   }
 
-  private static SortedSet<Role> roles(YamlField.ReadTrackingStringMap labels)
+  private static SortedSet<NodeRole> roles(YamlField.ReadTrackingStringMap labels)
       throws ManifestException {
     boolean edge = labels.find(EDGE) != null;
     var connector = labels.find(IntentAssembler.CONNECTOR_LABEL);
     if (!edge && connector == null) {
       rejectMisspelledRole(labels.all());
     }
-    var roles = new TreeSet<Role>();
+    var roles = new TreeSet<NodeRole>();
     boolean agent = connector != null && connector.value().equals(AS_AGENT);
-    roles.add(edge ? Role.EDGE : agent ? Role.AGENT : Role.CLOUD);
+    roles.add(edge ? NodeRole.EDGE : agent ? NodeRole.AGENT : NodeRole.CLOUD);
     if (edge && labels.find(IntentAssembler.RELAY_LABEL) != null) {
-      roles.add(Role.RELAY);
+      roles.add(NodeRole.RELAY);
     }
     var spare = labels.find(Intent.SPARE_LABEL);
     if (edge && spare != null && spare.value().equals("true")) {
-      roles.add(Role.SPARE);
+      roles.add(NodeRole.SPARE);
     }
     if (connector != null) {
       if (edge) {
@@ -214,7 +214,7 @@ public final class NodeManifestParser {
             "conflicts with the label " + EDGE,
             "remove one of the two labels: a connector must be a cloud node");
       }
-      roles.add(Role.CONNECTOR);
+      roles.add(NodeRole.CONNECTOR);
     }
     return roles;
   }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject.OfNamespace;
-import io.selvedge.intent.DeclaredObject.OfPod;
+import io.selvedge.intent.DeclaredManifestObject.OfNamespace;
+import io.selvedge.intent.DeclaredManifestObject.OfPod;
 import io.selvedge.intent.PolicySizeLimit;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject.OfPolicy;
+import io.selvedge.intent.DeclaredManifestObject.OfPolicy;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.PolicySizeLimit;

@@ -3,8 +3,8 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.ValueWithLocation;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.RemoteCidrLimits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +19,12 @@ final class RemoteClusterCidrParser {
   static List<Cidr> translationPool(@Nullable YamlField field, List<Cidr> remoteCidrs)
       throws ManifestException {
     var pool = ranges(field, "use the default pool");
-    var limits = new RemoteCidrLimits("", remoteCidrs, List.of());
+    var limits = new AllowedRemoteClusterCidrs("", remoteCidrs, List.of());
     for (var range : pool) {
       if (field != null && !limits.permits(range)) {
         throw field.fault(
             "%s is outside %s (by default, the private ranges)"
-                .formatted(range, RemoteCidrLimits.FIELD),
+                .formatted(range, AllowedRemoteClusterCidrs.FIELD),
             "use a private range, or list the range in that field in every cluster");
       }
     }
@@ -36,9 +36,9 @@ final class RemoteClusterCidrParser {
     if (field == null) {
       return List.of();
     }
-    if (field.items().isEmpty() || field.items().size() > RemoteCidrLimits.MAX_ALLOWED) {
+    if (field.items().isEmpty() || field.items().size() > AllowedRemoteClusterCidrs.MAX_ALLOWED) {
       throw field.fault(
-          "must list from 1 to %d CIDRs".formatted(RemoteCidrLimits.MAX_ALLOWED),
+          "must list from 1 to %d CIDRs".formatted(AllowedRemoteClusterCidrs.MAX_ALLOWED),
           "list fewer, larger CIDRs, or remove the field to " + byDefault);
     }
     return ManifestValueParser.cidrs(field).stream().map(ValueWithLocation::value).toList();

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject.ExportableProperties;
-import io.selvedge.intent.DeclaredObject.OfServiceExport;
+import io.selvedge.intent.DeclaredManifestObject.ExportableProperties;
+import io.selvedge.intent.DeclaredManifestObject.OfServiceExport;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.ServiceExportSettings;
 import java.time.Instant;

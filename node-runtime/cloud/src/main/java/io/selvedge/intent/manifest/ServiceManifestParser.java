@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.IpAddress;
@@ -57,20 +57,20 @@ final class ServiceManifestParser {
 
   private ServiceManifestParser() {}
 
-  static DeclaredObject cidrs(YamlField document) throws ManifestException {
+  static DeclaredManifestObject cidrs(YamlField document) throws ManifestException {
     var name = document.get("metadata", "metadata: { name: ... }").get("name", "name: ...");
     var cidrs =
         document
             .get("spec", "spec: { cidrs: [10.96.0.0/16] }")
             .get("cidrs", "cidrs: [10.96.0.0/16]");
-    return new DeclaredObject.OfServiceCidr(
+    return new DeclaredManifestObject.OfServiceCidr(
         ManifestValueParser.name(name),
         name.location(),
         ManifestValueParser.cidrs(cidrs),
         document.usedManifest());
   }
 
-  static DeclaredObject service(YamlField document, Consumer<ManifestError> onIgnored)
+  static DeclaredManifestObject service(YamlField document, Consumer<ManifestError> onIgnored)
       throws ManifestException {
     var metadata = document.get("metadata", "metadata: { namespace: shop, name: till }");
     var name = metadata.get("name", "name: till");
@@ -88,7 +88,7 @@ final class ServiceManifestParser {
     var addresses = clusterIps(spec);
     var nearness = nearness(metadata);
     if (nearness.isEmpty()) {
-      nearness = EdgeFrameworkTopologyParser.levels(metadata, onIgnored);
+      nearness = ServiceTopologyAnnotationParser.levels(metadata, onIgnored);
     }
     UnsupportedServiceFields.checkService(spec.unrecorded(), onIgnored);
     var labels = metadata.stringMap("labels");
@@ -109,7 +109,7 @@ final class ServiceManifestParser {
                 || (labels.find(HEADLESS_LABEL) != null && !addresses.isEmpty()),
             ServiceExposureParser.read(document, metadata, spec, onIgnored),
             null);
-    return new DeclaredObject.OfService(
+    return new DeclaredManifestObject.OfService(
         new ServiceSpec(
             UnvalidatedManifestObject.namespace(metadata),
             ManifestValueParser.name(name),
@@ -244,12 +244,12 @@ final class ServiceManifestParser {
    * as not ready when their node loses contact with the API server, although they may still work.
    * Such pods remain in use while their node can be reached.
    */
-  static DeclaredObject endpoints(YamlField document) throws ManifestException {
+  static DeclaredManifestObject endpoints(YamlField document) throws ManifestException {
     var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
     var name = metadata.get("name", "name: till-1");
     var namespace = UnvalidatedManifestObject.namespace(metadata);
     var service = metadata.section("labels").text(SERVICE_NAME);
-    return new DeclaredObject.OfEndpointSlice(
+    return new DeclaredManifestObject.OfEndpointSlice(
         namespace + "/" + ManifestValueParser.name(name),
         name.location(),
         namespace + "/" + service,

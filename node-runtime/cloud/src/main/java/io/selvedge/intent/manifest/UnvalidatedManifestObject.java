@@ -3,7 +3,7 @@
 package io.selvedge.intent.manifest;
 
 import io.selvedge.file.BoundedFileReader;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,10 +107,12 @@ public record UnvalidatedManifestObject(YamlField fields) {
   }
 
   /**
-   * Returns the object's {@link DeclaredObject#key}, or an empty string if its kind is unsupported
-   * or its name is missing.
+   * Returns the object's {@link DeclaredManifestObject#key}, or an empty string if its kind is
+   * unsupported or its name is missing.
    */
   String key() {
-    return KINDS.containsKey(kind()) && !name().isEmpty() ? DeclaredObject.key(kind(), name()) : "";
+    return KINDS.containsKey(kind()) && !name().isEmpty()
+        ? DeclaredManifestObject.key(kind(), name())
+        : "";
   }
 }

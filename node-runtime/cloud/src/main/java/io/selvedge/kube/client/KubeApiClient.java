@@ -23,8 +23,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.fabric8.kubernetes.client.utils.ApiVersionUtil;
-import io.selvedge.intent.ApiKind;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.WatchedKubernetesKind;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
@@ -84,7 +84,7 @@ public final class KubeApiClient implements AutoCloseable {
     return items;
   }
 
-  public List<ObjectNode> list(ApiKind kind, String query) throws IOException {
+  public List<ObjectNode> list(WatchedKubernetesKind kind, String query) throws IOException {
     return list(path(kind) + query);
   }
 
@@ -92,7 +92,8 @@ public final class KubeApiClient implements AutoCloseable {
    * Passes all objects of a kind to the consumer, page by page, and returns the resource version of
    * the list.
    */
-  public long list(ApiKind kind, long pageSize, Consumer<GenericKubernetesResource> consumer) {
+  public long list(
+      WatchedKubernetesKind kind, long pageSize, Consumer<GenericKubernetesResource> consumer) {
     GenericKubernetesResourceList page;
     String next = null;
     do {
@@ -104,12 +105,12 @@ public final class KubeApiClient implements AutoCloseable {
   }
 
   /** Returns the current resource version of a kind, by listing at most one object. */
-  public long currentVersion(ApiKind kind) {
+  public long currentVersion(WatchedKubernetesKind kind) {
     return version(objects(kind).list(options(kind).withLimit(1L).build()));
   }
 
   /** Returns whether at least one object of a kind exists. */
-  public boolean hasAny(ApiKind kind) {
+  public boolean hasAny(WatchedKubernetesKind kind) {
     return !objects(kind).list(options(kind).withLimit(1L).build()).getItems().isEmpty();
   }
 
@@ -121,7 +122,7 @@ public final class KubeApiClient implements AutoCloseable {
    *     be missing, so the caller must list again
    */
   public void watch(
-      ApiKind kind,
+      WatchedKubernetesKind kind,
       long version,
       BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
       Consumer<WatcherException> onEnd) {
@@ -136,7 +137,7 @@ public final class KubeApiClient implements AutoCloseable {
    *     notification ends the watch at most 30 s after that time.
    */
   public void watchContinuously(
-      ApiKind kind,
+      WatchedKubernetesKind kind,
       long version,
       Duration timeout,
       BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
@@ -152,7 +153,7 @@ public final class KubeApiClient implements AutoCloseable {
   }
 
   private Watch openWatch(
-      ApiKind kind,
+      WatchedKubernetesKind kind,
       long version,
       Duration timeout,
       BiConsumer<Watcher.Action, GenericKubernetesResource> onEvent,
@@ -184,14 +185,14 @@ public final class KubeApiClient implements AutoCloseable {
   }
 
   /** Returns a handle for creating or patching the object. */
-  public Resource<GenericKubernetesResource> resource(ApiKind kind, JsonNode object) {
+  public Resource<GenericKubernetesResource> resource(WatchedKubernetesKind kind, JsonNode object) {
     var json = client.getKubernetesSerialization();
     return objects(kind).resource(json.convertValue(object, GenericKubernetesResource.class));
   }
 
   /** Applies fields through the status subresource, as the given field manager. */
   public void applyStatus(
-      ApiKind kind, String manager, ObjectMeta metadata, Map<String, Object> fields) {
+      WatchedKubernetesKind kind, String manager, ObjectMeta metadata, Map<String, Object> fields) {
     var object = new GenericKubernetesResource();
     object.setApiVersion(kind.apiVersion());
     object.setKind(kind.kindName());
@@ -215,7 +216,7 @@ public final class KubeApiClient implements AutoCloseable {
   }
 
   /** Returns the API path of the objects of a kind. */
-  public static String path(ApiKind kind) {
+  public static String path(WatchedKubernetesKind kind) {
     return (kind.apiVersion().contains("/") ? "/apis/" : "/api/")
         + kind.apiVersion()
         + (kind.namespace() == null ? "" : "/namespaces/" + kind.namespace())
@@ -280,7 +281,7 @@ public final class KubeApiClient implements AutoCloseable {
     return Long.parseLong(version);
   }
 
-  private static ListOptionsBuilder options(ApiKind kind) {
+  private static ListOptionsBuilder options(WatchedKubernetesKind kind) {
     return new ListOptionsBuilder().withLabelSelector(kind.selector());
   }
 
@@ -288,7 +289,7 @@ public final class KubeApiClient implements AutoCloseable {
           GenericKubernetesResource,
           GenericKubernetesResourceList,
           Resource<GenericKubernetesResource>>
-      objects(ApiKind kind) {
+      objects(WatchedKubernetesKind kind) {
     var all =
         client.genericKubernetesResources(
             new ResourceDefinitionContext.Builder()

@@ -7,7 +7,7 @@ import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.ConnectException;
@@ -124,7 +124,7 @@ public record KubeApiConnectionConfig(@Nullable Path kubeconfig) {
   /** Describes the root cause of a failed request for users. */
   public static String describe(Throwable failed) {
     var cause = failed.getCause();
-    var message = cause != null ? describe(cause) : Texts.message(failed);
+    var message = cause != null ? describe(cause) : TextFormatting.message(failed);
     return switch (failed) {
       case ConnectException _ -> "failed to connect";
       case HttpConnectTimeoutException _ -> "failed to connect: timed out";

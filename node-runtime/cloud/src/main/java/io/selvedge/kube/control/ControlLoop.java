@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public record ControlLoop(
     Task task,
-    LoopClock clock,
+    ControlLoopClock clock,
     Semaphore changes,
     Duration checkInterval,
     Duration batchDelay,
@@ -62,7 +62,7 @@ public record ControlLoop(
   }
 
   /** Creates a loop whose rounds start only when the previous round has asked for it. */
-  public static ControlLoop periodic(Task task, LoopClock clock, Backoff retries) {
+  public static ControlLoop periodic(Task task, ControlLoopClock clock, Backoff retries) {
     return new ControlLoop(
         task, clock, new Semaphore(0), Duration.ofSeconds(2), Duration.ZERO, retries);
   }

@@ -7,17 +7,17 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.imports.ImportedGlobalService;
 import io.selvedge.imports.ImportedGlobalService.Exporter;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Builds the GlobalService object of FabEdge's API with {@link ImportObjects}. */
+/** Builds the GlobalService object of FabEdge's API with {@link ImportedServiceKubeObjects}. */
 final class GlobalServiceObjects {
   // The limits of the GlobalService CRD.
   private static final int MAX_ENDPOINTS = 5_000;
@@ -26,18 +26,19 @@ final class GlobalServiceObjects {
   private GlobalServiceObjects() {}
 
   /** Returns the GlobalService of a global service, its derived Services and their slices. */
-  static Map<ImportObjectKey, ObjectNode> of(ImportedGlobalService service) {
-    var objects = new TreeMap<ImportObjectKey, ObjectNode>();
+  static Map<ServiceImportObjectKey, ObjectNode> of(ImportedGlobalService service) {
+    var objects = new TreeMap<ServiceImportObjectKey, ObjectNode>();
     var global =
-        ImportObjects.add(
-            objects, ImportObjectKind.GLOBAL_SERVICE, service.namespace(), service.name());
+        ImportedServiceKubeObjects.add(
+            objects, ServiceImportObjectKind.GLOBAL_SERVICE, service.namespace(), service.name());
     spec(global.putObject("spec"), service);
     status(global.putObject("status"), service);
-    service.derived().forEach(derived -> objects.putAll(ImportObjects.of(derived)));
+    service.derived().forEach(derived -> objects.putAll(ImportedServiceKubeObjects.of(derived)));
     objects
         .values()
         .forEach(object ->
-            ImportObjects.labels(object).put(IntentObjectKind.IMPORT_LABEL, service.name()));
+            ImportedServiceKubeObjects.labels(object)
+                .put(IntentObjectKind.IMPORT_LABEL, service.name()));
     return objects;
   }
 
@@ -46,7 +47,8 @@ final class GlobalServiceObjects {
    */
   private static void spec(ObjectNode spec, ImportedGlobalService service) {
     spec.put("type", service.headless() ? "Headless" : "ClusterIP");
-    ImportObjects.putPorts(spec, service.ports().stream().limit(MAX_PORTS).toList(), Map.of());
+    ImportedServiceKubeObjects.putPorts(
+        spec, service.ports().stream().limit(MAX_PORTS).toList(), Map.of());
     var endpoints = spec.putArray("endpoints");
     for (var exporter : service.exporters()) {
       if (!service.headless()) {
@@ -69,7 +71,7 @@ final class GlobalServiceObjects {
             same.stream().map(ServiceSpec.Pod::address).filter(Objects::nonNull).toList();
         var endpoint = addEndpoint(endpoints, exporter, addresses);
         endpoint
-            .put("hostname", ImportObjects.orNull(pod.attributes().hostname()))
+            .put("hostname", ImportedServiceKubeObjects.orNull(pod.attributes().hostname()))
             .putNull("targetRef");
         if (!pod.name().isEmpty()) {
           endpoint
@@ -88,8 +90,8 @@ final class GlobalServiceObjects {
     var texts = endpoint.putArray("addresses");
     addresses.stream().distinct().forEach(address -> texts.add(address.toCanonicalString()));
     return endpoint
-        .put("zone", ImportObjects.orNull(exporter.zone()))
-        .put("region", ImportObjects.orNull(exporter.region()));
+        .put("zone", ImportedServiceKubeObjects.orNull(exporter.zone()))
+        .put("region", ImportedServiceKubeObjects.orNull(exporter.region()));
   }
 
   private static void status(ObjectNode status, ImportedGlobalService service) {
@@ -113,31 +115,34 @@ final class GlobalServiceObjects {
             .orElse(null));
     var conditions = status.putArray("conditions");
     var managed =
-        new ConditionCause("Managed", "Selvedge derives this object from the exported Services");
-    ImportObjects.addCondition(conditions, "Accepted", true, managed);
-    ImportObjects.addCondition(conditions, "Ready", true, managed);
+        new ServiceExportConditionReason(
+            "Managed", "Selvedge derives this object from the exported Services");
+    ImportedServiceKubeObjects.addCondition(conditions, "Accepted", true, managed);
+    ImportedServiceKubeObjects.addCondition(conditions, "Ready", true, managed);
     boolean ready =
         service.exporters().stream()
             .anyMatch(each -> !each.isDown() && !each.endpoints().isEmpty());
-    ImportObjects.addCondition(
+    ImportedServiceKubeObjects.addCondition(
         conditions,
         "Healthy",
         ready,
-        new ConditionCause(
+        new ServiceExportConditionReason(
             ready ? "EndpointsAvailable" : "NoEndpoints",
-            Texts.join("; ", service.exporters(), GlobalServiceObjects::describe)));
+            TextFormatting.join("; ", service.exporters(), GlobalServiceObjects::describe)));
     var conflicts = service.conflicts();
-    ImportObjects.addCondition(
+    ImportedServiceKubeObjects.addCondition(
         conditions,
         "Conflict",
         !conflicts.isEmpty(),
         conflicts.isEmpty()
-            ? new ConditionCause("NoConflicts", "all clusters export the same type and ports")
-            : new ConditionCause(
+            ? new ServiceExportConditionReason(
+                "NoConflicts", "all clusters export the same type and ports")
+            : new ServiceExportConditionReason(
                 conflicts.getFirst().reason(),
-                Texts.join("\n", conflicts, ConditionCause::message)));
+                TextFormatting.join("\n", conflicts, ServiceExportConditionReason::message)));
     if (service.exportProblem() != null) {
-      ImportObjects.addCondition(conditions, "Exported", false, service.exportProblem());
+      ImportedServiceKubeObjects.addCondition(
+          conditions, "Exported", false, service.exportProblem());
     }
   }
 

@@ -28,11 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class SerializedKubeObjectMap {
 
-  private final NavigableMap<ImportObjectKey, byte[]> objects = new TreeMap<>();
-  private final Map<ImportObjectKind, byte[]> dictionaries = new EnumMap<>(ImportObjectKind.class);
+  private final NavigableMap<ServiceImportObjectKey, byte[]> objects = new TreeMap<>();
+  private final Map<ServiceImportObjectKind, byte[]> dictionaries =
+      new EnumMap<>(ServiceImportObjectKind.class);
 
   /** Stores a copy of the object, and returns whether its text differs from the previous one. */
-  boolean put(ImportObjectKey key, ObjectNode object) {
+  boolean put(ServiceImportObjectKey key, ObjectNode object) {
     try {
       var text = KubeApiClient.JSON.writeValueAsBytes(object);
       var compressed = compress(text, dictionaries.computeIfAbsent(key.kind(), _ -> text));
@@ -53,7 +54,7 @@ final class SerializedKubeObjectMap {
   }
 
   /** Returns a copy of the object, or null if there is none. */
-  @Nullable ObjectNode get(ImportObjectKey key) {
+  @Nullable ObjectNode get(ServiceImportObjectKey key) {
     var compressed = objects.get(key);
     if (compressed == null) {
       return null;
@@ -74,7 +75,7 @@ final class SerializedKubeObjectMap {
   }
 
   /** Returns a view of the keys. Removing a key removes its object. */
-  NavigableSet<ImportObjectKey> keys() {
+  NavigableSet<ServiceImportObjectKey> keys() {
     return objects.navigableKeySet();
   }
 }

@@ -5,10 +5,10 @@ package io.selvedge.kube.imports;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.selvedge.imports.PlannedServiceImport;
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ServiceExportConditions {
   private static final String PENDING = "Pending";
-  private static final ConditionCause NO_CONFLICTS =
-      new ConditionCause("NoConflicts", "no other export of this Service differs from this export");
+  private static final ServiceExportConditionReason NO_CONFLICTS =
+      new ServiceExportConditionReason(
+          "NoConflicts", "no other export of this Service differs from this export");
 
   private ServiceExportConditions() {}
 
@@ -41,49 +42,55 @@ final class ServiceExportConditions {
       @Nullable String exportFailure) {
     var conditions = JsonNodeFactory.instance.arrayNode();
     var invalid =
-        error.isEmpty() ? invalidity(id, service) : new ConditionCause("InvalidSpec", error);
-    ImportObjects.addCondition(
+        error.isEmpty()
+            ? invalidity(id, service)
+            : new ServiceExportConditionReason("InvalidSpec", error);
+    ImportedServiceKubeObjects.addCondition(
         conditions,
         "Valid",
         invalid == null,
-        invalid == null ? new ConditionCause("Valid", "the Service can be exported") : invalid);
+        invalid == null
+            ? new ServiceExportConditionReason("Valid", "the Service can be exported")
+            : invalid);
     var exported = planned != null && planned.exportedLocally() ? planned : null;
     var failure = exported == null && invalid != null ? invalid.message() : exportFailure;
-    ConditionCause readiness;
+    ServiceExportConditionReason readiness;
     if (failure != null) {
-      readiness = new ConditionCause("Failed", failure);
+      readiness = new ServiceExportConditionReason("Failed", failure);
     } else if (exported == null) {
       readiness =
-          new ConditionCause(
+          new ServiceExportConditionReason(
               PENDING,
               "the authority has not published the Service yet; run 'selvedge doctor' if this"
                   + " persists");
     } else {
       readiness =
-          new ConditionCause(
+          new ServiceExportConditionReason(
               "Exported",
               (invalid == null
                       ? "the Service is exported"
                       : "the last valid version of this object is in effect")
-                  + ExportedMetadataCopier.describeOmitted(exported.properties()));
+                  + ServiceImportMetadataCopier.describeOmitted(exported.properties()));
     }
-    ImportObjects.addCondition(conditions, "Ready", exported != null && failure == null, readiness);
-    var conflicts = exported == null ? List.<ConditionCause>of() : exported.conflicts();
-    ImportObjects.addCondition(
+    ImportedServiceKubeObjects.addCondition(
+        conditions, "Ready", exported != null && failure == null, readiness);
+    var conflicts =
+        exported == null ? List.<ServiceExportConditionReason>of() : exported.conflicts();
+    ImportedServiceKubeObjects.addCondition(
         conditions,
         "Conflict",
         !conflicts.isEmpty(),
         conflicts.isEmpty()
             ? NO_CONFLICTS
-            : new ConditionCause(
+            : new ServiceExportConditionReason(
                 conflicts.stream()
-                    .map(ConditionCause::reason)
+                    .map(ServiceExportConditionReason::reason)
                     .distinct()
                     .collect(Collectors.joining(",")),
-                Texts.join("\n", conflicts, ConditionCause::message)));
+                TextFormatting.join("\n", conflicts, ServiceExportConditionReason::message)));
     // A missing Service may be created next, so tools should continue to wait for it.
     if (invalid != null && !invalid.reason().equals("NoService")) {
-      ImportObjects.addCondition(conditions, "Stalled", true, invalid);
+      ImportedServiceKubeObjects.addCondition(conditions, "Stalled", true, invalid);
     }
     return conditions;
   }
@@ -92,21 +99,22 @@ final class ServiceExportConditions {
     return conditions.valueStream().anyMatch(each -> each.path("reason").asText().equals(PENDING));
   }
 
-  private static @Nullable ConditionCause invalidity(String id, @Nullable ServiceSpec service) {
+  private static @Nullable ServiceExportConditionReason invalidity(
+      String id, @Nullable ServiceSpec service) {
     if (service == null) {
-      return new ConditionCause(
+      return new ServiceExportConditionReason(
           "NoService",
           "Service %s does not exist, or Selvedge has rejected it: create the Service, or see its Events"
               .formatted(id));
     }
     if (!service.options().externalName().isEmpty()) {
-      return new ConditionCause(
+      return new ServiceExportConditionReason(
           "InvalidServiceType",
           "Service %s has the type ExternalName, which cannot be exported: delete the ServiceExport"
               .formatted(id));
     }
     return DerivedServiceNames.isDerived(service.name())
-        ? new ConditionCause(
+        ? new ServiceExportConditionReason(
             "InvalidServiceType",
             "Service %s has the name of a derived Service, and imports cannot be exported again: delete the ServiceExport"
                 .formatted(id))

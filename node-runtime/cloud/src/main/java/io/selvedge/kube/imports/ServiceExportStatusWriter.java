@@ -6,18 +6,18 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.selvedge.imports.ImportPlanner;
+import io.selvedge.imports.MultiClusterServicePlanner;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.control.ObjectApplier;
-import io.selvedge.kube.model.DesiredFieldMerger;
+import io.selvedge.kube.control.ServerSideApplier;
+import io.selvedge.kube.model.KubeObjectFieldMerger;
 import io.selvedge.model.Digests;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -36,9 +36,10 @@ import java.util.concurrent.ConcurrentSkipListSet;
 /**
  * Writes the conditions of ServiceExports. It learns the objects from the watch of the intent, and
  * has no connection to the API server while the cluster has no ServiceExport. The methods of {@link
- * ObjectListener} are thread-safe. All other methods must be called on one thread, and may block.
+ * KubernetesObjectListener} are thread-safe. All other methods must be called on one thread, and
+ * may block.
  */
-public final class ServiceExportStatusWriter implements ObjectListener, AutoCloseable {
+public final class ServiceExportStatusWriter implements KubernetesObjectListener, AutoCloseable {
   /** The number of writes per round, so that many exports do not delay a failover. */
   private static final int BATCH_SIZE = 10;
 
@@ -50,7 +51,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(4);
 
-  private final ObjectApplier api;
+  private final ServerSideApplier api;
   private final Map<String, ObservedExport> exports = new ConcurrentHashMap<>();
   private final NavigableSet<String> changed = new ConcurrentSkipListSet<>();
 
@@ -85,7 +86,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
   }
 
   public ServiceExportStatusWriter(KubeApiConnectionConfig access) {
-    api = new ObjectApplier(access);
+    api = new ServerSideApplier(access);
   }
 
   @Override
@@ -108,7 +109,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
             object.getApiVersion(),
             metadata.getUid(),
             Objects.requireNonNullElse(metadata.getGeneration(), 0L),
-            Texts.join("\n", declared.rejections(), each -> each.error().toString()),
+            TextFormatting.join("\n", declared.rejections(), each -> each.error().toString()),
             KubeApiClient.JSON
                 .<JsonNode>valueToTree(object.getAdditionalProperties())
                 .at("/status/conditions")
@@ -145,7 +146,10 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
    * @param millis the time of a monotonic clock
    */
   public boolean reconcile(
-      SortedMap<String, ServiceIntent> declared, ImportPlanner planner, long millis, Instant now) {
+      SortedMap<String, ServiceIntent> declared,
+      MultiClusterServicePlanner planner,
+      long millis,
+      Instant now) {
     var before = services;
     services = PersistentSortedMap.copyOf(declared);
     services.changedKeys(before).forEach(this::onImportChange);
@@ -165,7 +169,8 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
   }
 
   /** Reconciles one ServiceExport, and returns whether it sent a request. */
-  private boolean reconcile(String id, ImportPlanner planner, long millis, Instant now) {
+  private boolean reconcile(
+      String id, MultiClusterServicePlanner planner, long millis, Instant now) {
     dueAt.remove(id);
     var export = exports.get(id);
     if (export == null) {
@@ -186,7 +191,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     boolean isRepeated = attempt != null && attempt.isFor(export, desired);
     var conditions = desired.deepCopy();
     var stored = export.conditions();
-    ImportObjects.stampConditions(conditions, stored, export.generation(), now);
+    ImportedServiceKubeObjects.stampConditions(conditions, stored, export.generation(), now);
     // The watch may not have reported the previous write yet, which this write must replace.
     if ((attempt == null || isRepeated) && isStored(conditions, stored)) {
       problems.remove(id);
@@ -213,7 +218,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
         .allMatch(condition ->
             existing
                 .valueStream()
-                .anyMatch(stored -> DesiredFieldMerger.matches(stored, condition)));
+                .anyMatch(stored -> KubeObjectFieldMerger.matches(stored, condition)));
   }
 
   /** Applies the conditions, which leaves other types in place. Returns false if that fails. */
@@ -222,7 +227,7 @@ public final class ServiceExportStatusWriter implements ObjectListener, AutoClos
     try {
       api.applyStatus(
           IntentObjectKind.SERVICE_EXPORT.inVersion(export.apiVersion()),
-          ImportObjectKind.MANAGER,
+          ServiceImportObjectKind.MANAGER,
           id,
           export.uid(),
           Map.of("conditions", conditions));

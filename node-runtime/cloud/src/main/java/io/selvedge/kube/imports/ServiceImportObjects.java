@@ -7,30 +7,31 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.imports.PlannedServiceImport;
 import io.selvedge.imports.PlannedServiceImport.MergedExportProperties;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
+import io.selvedge.model.ServiceExportConditionReason;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the ServiceImport of the Multi-Cluster Services API (KEP-1645) with {@link ImportObjects}.
+ * Builds the ServiceImport of the Multi-Cluster Services API (KEP-1645) with {@link
+ * ImportedServiceKubeObjects}.
  */
 final class ServiceImportObjects {
   private ServiceImportObjects() {}
 
   /** Returns the ServiceImport of a Service, its derived Service and its EndpointSlices. */
-  static Map<ImportObjectKey, ObjectNode> of(PlannedServiceImport service) {
-    var objects = new TreeMap<ImportObjectKey, ObjectNode>();
+  static Map<ServiceImportObjectKey, ObjectNode> of(PlannedServiceImport service) {
+    var objects = new TreeMap<ServiceImportObjectKey, ObjectNode>();
     var properties = service.properties();
     if (service.derived() != null) {
       putTrafficPolicy(
-          ImportObjects.addService(objects, service.derived(), properties.ports())
+          ImportedServiceKubeObjects.addService(objects, service.derived(), properties.ports())
               .withObject("/spec"),
           properties);
     }
-    ImportObjects.addSlices(
+    ImportedServiceKubeObjects.addSlices(
         objects,
         service.namespace(),
         DerivedServiceNames.clusterSet(service.name()),
@@ -40,17 +41,19 @@ final class ServiceImportObjects {
     objects
         .values()
         .forEach(each ->
-            ImportObjects.labels(each).put(IntentObjectKind.MCS_SERVICE_LABEL, service.name()));
+            ImportedServiceKubeObjects.labels(each)
+                .put(IntentObjectKind.MCS_SERVICE_LABEL, service.name()));
     var object =
-        ImportObjects.add(
-            objects, ImportObjectKind.SERVICE_IMPORT, service.namespace(), service.name());
-    ExportedMetadataCopier.copy(properties, object);
+        ImportedServiceKubeObjects.add(
+            objects, ServiceImportObjectKind.SERVICE_IMPORT, service.namespace(), service.name());
+    ServiceImportMetadataCopier.copy(properties, object);
     spec(object.putObject("spec"), service);
     status(object.putObject("status"), service);
     objects
         .values()
-        .forEach(
-            each -> ImportObjects.labels(each).put(IntentObjectKind.IMPORT_LABEL, service.name()));
+        .forEach(each ->
+            ImportedServiceKubeObjects.labels(each)
+                .put(IntentObjectKind.IMPORT_LABEL, service.name()));
     return objects;
   }
 
@@ -61,10 +64,11 @@ final class ServiceImportObjects {
     service.ips().forEach(address -> ips.add(address.toCanonicalString()));
     var families = spec.putArray("ipFamilies");
     service.families().forEach(family -> families.add(family.apiName()));
-    ImportObjects.putPorts(spec, properties.ports().keySet(), properties.ports());
+    ImportedServiceKubeObjects.putPorts(spec, properties.ports().keySet(), properties.ports());
     putTrafficPolicy(spec, properties);
-    ImportObjects.putAffinity(spec, properties.affinitySeconds());
-    spec.put("trafficDistribution", ImportObjects.orNull(properties.trafficDistribution()));
+    ImportedServiceKubeObjects.putAffinity(spec, properties.affinitySeconds());
+    spec.put(
+        "trafficDistribution", ImportedServiceKubeObjects.orNull(properties.trafficDistribution()));
   }
 
   private static void putTrafficPolicy(ObjectNode spec, MergedExportProperties properties) {
@@ -77,14 +81,15 @@ final class ServiceImportObjects {
     service.clusters().forEach(cluster -> clusters.addObject().put("cluster", cluster));
     var details =
         Objects.requireNonNullElseGet(
-            service.notReady(), () -> new ConditionCause("Ready", "the Service is imported"));
-    ImportObjects.addCondition(
+            service.notReady(),
+            () -> new ServiceExportConditionReason("Ready", "the Service is imported"));
+    ImportedServiceKubeObjects.addCondition(
         status.putArray("conditions"),
         "Ready",
         service.notReady() == null,
-        new ConditionCause(
+        new ServiceExportConditionReason(
             details.reason(),
-            details.message() + ExportedMetadataCopier.describeOmitted(service.properties())));
+            details.message() + ServiceImportMetadataCopier.describeOmitted(service.properties())));
   }
 
   /** Returns whether a desired ServiceImport lists the source cluster of an EndpointSlice. */
@@ -108,7 +113,7 @@ final class ServiceImportObjects {
 
   /** Removes the labels that attach a desired Service or EndpointSlice to a ServiceImport. */
   static void detach(ObjectNode object) {
-    ImportObjects.labels(object)
+    ImportedServiceKubeObjects.labels(object)
         .putNull(IntentObjectKind.MCS_SERVICE_LABEL)
         .putNull(IntentObjectKind.MCS_CLUSTER_LABEL);
   }

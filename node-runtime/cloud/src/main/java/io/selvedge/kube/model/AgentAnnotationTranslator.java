@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.SourceLocation;
@@ -120,7 +120,8 @@ public final class AgentAnnotationTranslator {
             new SourceLocation(location, 0, 0, "spec.workloads.arguments." + name)
                 .warning("is ignored: " + reason, "correct or remove the argument");
         rejections.add(
-            new IntentSourceReadResult.Rejection(DeclaredObject.key("Fabric", ""), warning));
+            new IntentSourceReadResult.Rejection(
+                DeclaredManifestObject.key("Fabric", ""), warning));
       }
     });
     return new IntentSourceReadResult.Snapshot(List.of(), rejections);
@@ -153,7 +154,8 @@ public final class AgentAnnotationTranslator {
                 new SourceLocation(location, 0, 0, "metadata.annotations." + key)
                     .warning("is ignored: " + reason, "correct or remove the annotation");
             rejections.add(
-                new IntentSourceReadResult.Rejection(DeclaredObject.key("Node", node), warning));
+                new IntentSourceReadResult.Rejection(
+                    DeclaredManifestObject.key("Node", node), warning));
           }
         });
     return new IntentSourceReadResult.Snapshot(List.of(), rejections);

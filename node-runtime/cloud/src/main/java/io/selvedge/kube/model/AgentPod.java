@@ -4,7 +4,7 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.intent.KubeObjects;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.List;
 import java.util.Set;
 
@@ -71,7 +71,7 @@ public record AgentPod(
         metadata.path("uid").asText(),
         node,
         KubeObjects.label(pod, PodTemplates.COMPONENT),
-        ObjectDiff.hashOf(pod),
+        KubernetesObjectDiff.hashOf(pod),
         arguments,
         !metadata
             .at("/ownerReferences/0/kind")
@@ -112,7 +112,7 @@ public record AgentPod(
       }
       if (!message.isEmpty()) {
         return new ContainerFailure(
-            Texts.truncate(message.replaceAll("\\p{Cc}", " "), MAX_FAILURE_LENGTH),
+            TextFormatting.truncate(message.replaceAll("\\p{Cc}", " "), MAX_FAILURE_LENGTH),
             terminated.path("exitCode").asInt());
       }
     }

@@ -4,7 +4,7 @@ package io.selvedge.kube.model;
 
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import java.util.Set;

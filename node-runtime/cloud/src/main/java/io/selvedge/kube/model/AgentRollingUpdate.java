@@ -6,9 +6,9 @@ import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.RolloutState.NodeUpdate;
 import io.selvedge.kube.model.RolloutState.Stage;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -125,7 +125,7 @@ public final class AgentRollingUpdate {
         .forEach((name, update) ->
             updates.put(name, isSameRelease ? update : update.enter(Stage.SUPERSEDED, now)));
     updates.keySet().retainAll(nodes.keySet());
-    var all = Immutable.union(pods.keySet(), updates.keySet());
+    var all = ImmutableCopies.union(pods.keySet(), updates.keySet());
     all.forEach(name -> observe(name, pods.get(name)));
 
     var canaries = all.stream().filter(this::isCanary).toList();
@@ -423,7 +423,7 @@ public final class AgentRollingUpdate {
   }
 
   private static String list(List<String> items) {
-    return Texts.abbreviate(items, MAX_LISTED_NODES);
+    return TextFormatting.abbreviate(items, MAX_LISTED_NODES);
   }
 
   private boolean isOutdated(String name) {

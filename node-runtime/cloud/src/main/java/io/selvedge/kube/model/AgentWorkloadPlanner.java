@@ -8,7 +8,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
-import io.selvedge.model.CloudNetwork.Cni;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -87,10 +87,12 @@ final class AgentWorkloadPlanner {
     templates.put(component, PodTemplates.withToken(component, workloads, joinConfig));
   }
 
-  OperatorPlan reconcile(Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) {
-    var sets = ObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
+  OperatorReconcilePlan reconcile(
+      Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) {
+    var sets = KubernetesObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
     var writes =
-        new ArrayList<>(ObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
+        new ArrayList<>(
+            KubernetesObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
     var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
     if (isOwnAuthority(authoritySecret) && !isRestored(authoritySecret)) {
       writes.add(
@@ -127,24 +129,25 @@ final class AgentWorkloadPlanner {
                     : "the agent image in the Fabric resource differs from the image in the Helm"
                         + " release: change images with 'helm upgrade'",
                 RolloutPhase.UPDATING);
-    writes.addAll(ObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
+    writes.addAll(
+        KubernetesObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
     writes.addAll(sets);
     step.deletions().forEach(pod -> writes.add(pod.deletion()));
     live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
     if (settled) {
       writes.addAll(missingPods());
     }
-    return new OperatorPlan(writes, step.phase() != RolloutPhase.COMPLETE);
+    return new OperatorReconcilePlan(writes, step.phase() != RolloutPhase.COMPLETE);
   }
 
   /** Identifies the desired templates, without the parts that differ between nodes. */
   private String release() {
     return workloads.image()
         + " "
-        + ObjectDiff.digest(
+        + KubernetesObjectDiff.digest(
             templates
                 + PodTemplates.agent(PodTemplates.EDGE, workloads).toString()
-                + ObjectDiff.hashOf(cloud.at("/spec/template")));
+                + KubernetesObjectDiff.hashOf(cloud.at("/spec/template")));
   }
 
   /**
@@ -324,10 +327,10 @@ final class AgentWorkloadPlanner {
 
   private String hashFor(AgentPod pod) {
     if (pod.isCloudPod()) {
-      return ObjectDiff.hashOf(cloud.at("/spec/template"));
+      return KubernetesObjectDiff.hashOf(cloud.at("/spec/template"));
     }
     var template = templates.get(pod.component());
-    return ObjectDiff.hashOf(
+    return KubernetesObjectDiff.hashOf(
         template != null
             ? template
             : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));

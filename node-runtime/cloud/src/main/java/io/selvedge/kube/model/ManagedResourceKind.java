@@ -4,12 +4,12 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.ApiKind;
+import io.selvedge.intent.WatchedKubernetesKind;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** A kind of Kubernetes object that the operator reconciles. */
-public enum ManagedResourceKind implements ApiKind {
+public enum ManagedResourceKind implements WatchedKubernetesKind {
   DAEMON_SET("apps/v1", "DaemonSet"),
   POD("v1", "Pod"),
   CONFIG_MAP("v1", "ConfigMap"),

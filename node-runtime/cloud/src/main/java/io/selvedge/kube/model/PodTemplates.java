@@ -8,7 +8,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.OperatorInputs.AgentPodSettings;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Collection;
@@ -99,7 +99,7 @@ final class PodTemplates {
         .putObject("serviceAccountToken")
         .put("path", "token")
         .put("audience", joinConfig.audience());
-    return ObjectDiff.hashed(pod);
+    return KubernetesObjectDiff.hashed(pod);
   }
 
   /**
@@ -114,7 +114,7 @@ final class PodTemplates {
     if (joinConfig.invitations().containsKey(node.name())) {
       addEnvFrom(pod, "secretKeyRef", invitationSecretName(node), INVITATION);
     }
-    return ObjectDiff.hashed(pod);
+    return KubernetesObjectDiff.hashed(pod);
   }
 
   /**
@@ -159,8 +159,8 @@ final class PodTemplates {
   }
 
   private static String name(String prefix, NodeFacts node, String content) {
-    var nodePart = Texts.truncate(node.name(), NODE_NAME_MAX).replace('.', '-');
-    return prefix + "-" + nodePart + "-" + ObjectDiff.digest(node.uid() + content);
+    var nodePart = TextFormatting.truncate(node.name(), NODE_NAME_MAX).replace('.', '-');
+    return prefix + "-" + nodePart + "-" + KubernetesObjectDiff.digest(node.uid() + content);
   }
 
   private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
@@ -237,7 +237,7 @@ final class PodTemplates {
             .path("resources")
             .path(component.equals(CLOUD_AGENT) ? "cloudAgent" : component);
     if (!resources.isEmpty()) {
-      container.set(ObjectDiff.RESOURCES, resources);
+      container.set(KubernetesObjectDiff.RESOURCES, resources);
     }
     if (component.equals(EDGE)) {
       AgentAnnotationTranslator.settings(workloads.arguments())

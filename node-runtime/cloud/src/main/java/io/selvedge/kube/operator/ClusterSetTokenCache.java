@@ -5,7 +5,7 @@ package io.selvedge.kube.operator;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Caches the {@code spec.token} of each Cluster object, and the name of the Secret with which this
  * cluster joins a host. Thread-safe.
  */
-public final class ClusterSetTokenCache implements ObjectListener {
+public final class ClusterSetTokenCache implements KubernetesObjectListener {
   /** The annotation of the Fabric that names a Secret in Selvedge's namespace. */
   private static final String SECRET_ANNOTATION = "selvedge.io/cluster-token-secret";
 

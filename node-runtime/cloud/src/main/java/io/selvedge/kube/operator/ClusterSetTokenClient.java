@@ -9,7 +9,7 @@ import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.control.ObjectApplier;
+import io.selvedge.kube.control.ServerSideApplier;
 import io.selvedge.kube.model.ManagedResourceKind;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterSetTokenClient implements AutoCloseable {
   private static final Duration SECRET_POLL_INTERVAL = Duration.ofSeconds(10);
 
-  private final ObjectApplier api;
+  private final ServerSideApplier api;
   private final ClusterSetTokenCache objects;
 
   private String memberToken = "";
@@ -33,7 +33,7 @@ public final class ClusterSetTokenClient implements AutoCloseable {
   private long nextPoll = System.nanoTime();
 
   public ClusterSetTokenClient(KubeApiConnectionConfig access, ClusterSetTokenCache objects) {
-    api = new ObjectApplier(access);
+    api = new ServerSideApplier(access);
     this.objects = objects;
   }
 

@@ -4,15 +4,15 @@ package io.selvedge.kube.operator;
 
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ControlLoop;
-import io.selvedge.kube.control.LoopClock;
-import io.selvedge.kube.control.ObjectApplier;
+import io.selvedge.kube.control.ControlLoopClock;
+import io.selvedge.kube.control.ServerSideApplier;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.kube.model.LiveKubeObjects;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
-import io.selvedge.kube.model.OperatorPlan;
+import io.selvedge.kube.model.OperatorReconcilePlan;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -109,7 +109,12 @@ public final class Operator implements ControlLoop.Task {
   /** Returns the loop, which runs until its thread is interrupted. */
   public Runnable loop() {
     return new ControlLoop(
-        this, LoopClock.SYSTEM, objects.poolChanges(), POLL_INTERVAL, MIN_ROUND_INTERVAL, BACKOFF);
+        this,
+        ControlLoopClock.SYSTEM,
+        objects.poolChanges(),
+        POLL_INTERVAL,
+        MIN_ROUND_INTERVAL,
+        BACKOFF);
   }
 
   @Override
@@ -132,7 +137,7 @@ public final class Operator implements ControlLoop.Task {
     var live = api.list(facts.kinds());
     var listing = Duration.ofNanos(System.nanoTime() - start);
     var plan = reconcile(facts, live);
-    ObjectApplier.writeAll(plan.writes(), host::isLeader, api::write);
+    ServerSideApplier.writeAll(plan.writes(), host::isLeader, api::write);
     // Pause for four times as long as the listing took. In a large cluster some pod is
     // always changing, so rounds would otherwise run continuously and overload the API server.
     Thread.sleep(listing.multipliedBy(4));
@@ -172,7 +177,8 @@ public final class Operator implements ControlLoop.Task {
   }
 
   /** Computes the writes that turn the live objects into the desired objects. */
-  public OperatorPlan reconcile(OperatorInputs facts, LiveKubeObjects live) throws IOException {
+  public OperatorReconcilePlan reconcile(OperatorInputs facts, LiveKubeObjects live)
+      throws IOException {
     var bareEdges = facts.bareEdges().stream().map(NodeFacts::name).toList();
     var withoutKeys = live.nodesWithPod(AgentPod::lacksKeys);
     withoutKeys.retainAll(Set.copyOf(bareEdges));
@@ -180,7 +186,7 @@ public final class Operator implements ControlLoop.Task {
         facts.uid(), live.nodesWithPod(pod -> pod.phase() == AgentPod.Phase.RUNNING), withoutKeys);
     var config = host.joinConfig(bareEdges);
     var pollCache = new ArrayList<Map<String, NodeHealth>>(1);
-    return OperatorPlan.of(
+    return OperatorReconcilePlan.of(
         facts,
         config,
         live,

@@ -3,11 +3,11 @@
 package io.selvedge.kube.operator;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ValueWithLocation;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
@@ -16,9 +16,9 @@ import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Role;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Caches the fields that the operator needs from the Fabric, Node and Cluster objects, which are
  * already watched for the intent. Thread-safe.
  */
-public final class OperatorObjectCache implements ObjectListener {
+public final class OperatorObjectCache implements KubernetesObjectListener {
 
   private static final String ARGUMENT_PREFIX = AgentAnnotationTranslator.ANNOTATION_PREFIX;
   private static final int ARGUMENTS_MAX = 40;
@@ -102,7 +102,7 @@ public final class OperatorObjectCache implements ObjectListener {
           declared
               .declarations()
               .forEach(each -> {
-                if (each instanceof DeclaredObject.OfMemberCluster cluster) {
+                if (each instanceof DeclaredManifestObject.OfMemberCluster cluster) {
                   // Only the join determines the prefixes that are translated.
                   clusters.put(
                       cluster.name(),
@@ -193,7 +193,7 @@ public final class OperatorObjectCache implements ObjectListener {
       var desired = intent.nodes().get(name);
       var grant = grants.get(name);
       if (desired != null) {
-        boolean edge = desired.roles().contains(Role.EDGE);
+        boolean edge = desired.roles().contains(NodeRole.EDGE);
         var allocatedCidrs =
             grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
                 ? cidrsInPools(grant, intent)

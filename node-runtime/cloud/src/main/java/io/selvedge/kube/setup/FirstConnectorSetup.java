@@ -12,7 +12,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollment;
-import io.selvedge.enrollment.OfflineGrantAwaiter;
+import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.KubeObjects;
@@ -228,7 +228,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
       new NodeEnrollment(
               authority,
               manifests,
-              new OfflineGrantAwaiter(journal, HostCidrsInUse.read(), /* hasPolicies= */ false))
+              new OfflineNodeGrantIssuer(journal, HostCidrsInUse.read(), /* hasPolicies= */ false))
           .enroll(new TreeMap<>(Map.of(node, enrollment)));
     } finally {
       HostInstaller.delete(manifests);

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.actors.authority.IntentCommandRouter;
+import io.selvedge.actors.authority.IntentToCommandsTranslator;
 import io.selvedge.actors.node.NodeEntity;
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.DeclaredObject.OfCommunity;
-import io.selvedge.intent.DeclaredObject.OfNode;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.DeclaredManifestObject.OfCommunity;
+import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
@@ -40,10 +40,10 @@ import org.jspecify.annotations.Nullable;
  * @param intent the assembled intent; null while there is no valid intent
  */
 record IntentWithErrors(
-    List<PersistentSortedMap<String, DeclaredObject>> declarations,
+    List<PersistentSortedMap<String, DeclaredManifestObject>> declarations,
     Set<Rejection> rejections,
     List<ManifestError> errors,
-    Map<String, AcceptanceOutcome> outcomes,
+    Map<String, ManifestAcceptanceStatus> outcomes,
     @Nullable Intent intent) {
   /** The location of a rejection that names no object, and thus concerns the Fabric. */
   static final String AUTHORITY = "the authority";
@@ -55,11 +55,11 @@ record IntentWithErrors(
     outcomes = Map.copyOf(outcomes);
   }
 
-  static IntentWithErrors of(IntentSourceReadResult.Snapshot declared, IntentResult result) {
+  static IntentWithErrors of(IntentSourceReadResult.Snapshot declared, IntentLoadResult result) {
     var declarations = IntentObjectKind.topologyKinds().stream().map(declared::byTitle).toList();
     var rejections = Set.copyOf(declared.rejections());
     return switch (result) {
-      case IntentResult.Loaded(var intent, var errors, var good) -> {
+      case IntentLoadResult.Loaded(var intent, var errors, var good) -> {
         var all = new ArrayList<>(errors);
         if (!errors.isEmpty()) {
           all.addAll(inactiveMembers(declared, intent, errors));
@@ -68,15 +68,15 @@ record IntentWithErrors(
             declarations,
             rejections,
             all,
-            AcceptanceOutcome.of(declared, all, good),
+            ManifestAcceptanceStatus.of(declared, all, good),
             intent
                 .withServices(new TreeMap<>())
                 .withPolicies(
                     intent.policies().enabled() ? PolicyIntent.EMPTY : PolicyIntent.DISABLED));
       }
-      case IntentResult.Rejected(var errors) ->
+      case IntentLoadResult.Rejected(var errors) ->
           new IntentWithErrors(declarations, rejections, errors, Map.of(), null);
-      case IntentResult.Unreadable _ ->
+      case IntentLoadResult.Unreadable _ ->
           new IntentWithErrors(declarations, rejections, List.of(), Map.of(), null);
     };
   }
@@ -130,8 +130,8 @@ record IntentWithErrors(
       if (!problem.code().equals(NodeEntity.NOT_JOINED)) {
         var error = error(problem);
         all.add(error);
-        if (!problem.code().equals(IntentCommandRouter.IGNORED_MEMBER)) {
-          allOutcomes.put(error.file(), AcceptanceOutcome.NOT_APPLIED);
+        if (!problem.code().equals(IntentToCommandsTranslator.IGNORED_MEMBER)) {
+          allOutcomes.put(error.file(), ManifestAcceptanceStatus.NOT_APPLIED);
         }
       }
     }
@@ -165,14 +165,14 @@ record IntentWithErrors(
    */
   boolean reflects(ObservedKubeObject object) {
     if (object.kind() == IntentObjectKind.FABRIC
-        && unconfirmedKeys().contains(DeclaredObject.key("Fabric", object.name()))) {
+        && unconfirmedKeys().contains(DeclaredManifestObject.key("Fabric", object.name()))) {
       return true;
     }
     return object.declared().declarations().stream().allMatch(this::contains)
         && rejections.containsAll(object.declared().rejections());
   }
 
-  private boolean contains(DeclaredObject object) {
+  private boolean contains(DeclaredManifestObject object) {
     return declarations.stream().anyMatch(kind -> object.equals(kind.get(object.title())));
   }
 
@@ -223,7 +223,8 @@ record IntentWithErrors(
   }
 
   /** Returns whether two versions of a Node differ only in labels that its status does not show. */
-  static boolean isRelabelled(@Nullable DeclaredObject before, @Nullable DeclaredObject now) {
+  static boolean isRelabelled(
+      @Nullable DeclaredManifestObject before, @Nullable DeclaredManifestObject now) {
     return before instanceof OfNode one
         && now instanceof OfNode other
         && one.settings().equals(other.settings())

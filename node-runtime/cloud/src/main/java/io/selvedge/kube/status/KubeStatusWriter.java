@@ -4,14 +4,14 @@ package io.selvedge.kube.status;
 
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.kubernetes.ObjectListener;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ControlLoop;
-import io.selvedge.kube.control.LoopClock;
-import io.selvedge.kube.control.ObjectApplier;
+import io.selvedge.kube.control.ControlLoopClock;
+import io.selvedge.kube.control.ServerSideApplier;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
@@ -45,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * otherwise at growing intervals. Nothing is written while the status is unchanged. All work runs
  * on a dedicated thread, so callers never block.
  */
-public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task, AutoCloseable {
+public final class KubeStatusWriter
+    implements KubernetesObjectListener, ControlLoop.Task, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KubeStatusWriter.class);
 
   /** The delay that batches changes which arrive close together. */
@@ -68,7 +69,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
 
   private final KubeApiConnectionConfig access;
   private final NodeHealthSource nodes;
-  private final LoopClock clock;
+  private final ControlLoopClock clock;
   private final Map<String, ObservedKubeObject> objects = new ConcurrentHashMap<>();
   private final Map<String, ObservedKubeObject> objectsWithoutStatus = new ConcurrentHashMap<>();
   private final WarningEventWriter events;
@@ -100,7 +101,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
       LongSupplier healthVersion) {}
 
   private KubeStatusWriter(
-      KubeApiConnectionConfig access, NodeHealthSource nodes, LoopClock clock) {
+      KubeApiConnectionConfig access, NodeHealthSource nodes, ControlLoopClock clock) {
     this.access = access;
     this.nodes = nodes;
     this.clock = clock;
@@ -123,7 +124,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
    * leader and an intent is known.
    */
   public static KubeStatusWriter start(
-      KubeApiConnectionConfig access, NodeHealthSource nodes, LoopClock clock) {
+      KubeApiConnectionConfig access, NodeHealthSource nodes, ControlLoopClock clock) {
     var status = new KubeStatusWriter(access, nodes, clock);
     status.thread.start();
     status.eventThread.start();
@@ -157,7 +158,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
                 .anyMatch(old ->
                     declared.declarations().stream()
                         .anyMatch(each -> IntentWithErrors.isRelabelled(old, each)));
-    if (AcceptedConditions.KINDS_WITH_STATUS.contains(kind) && !isRelabelled) {
+    if (AcceptedConditionBuilder.KINDS_WITH_STATUS.contains(kind) && !isRelabelled) {
       updates.release();
     }
   }
@@ -173,11 +174,13 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
   }
 
   private Map<String, ObservedKubeObject> objectsOf(IntentObjectKind kind) {
-    return AcceptedConditions.KINDS_WITH_STATUS.contains(kind) ? objects : objectsWithoutStatus;
+    return AcceptedConditionBuilder.KINDS_WITH_STATUS.contains(kind)
+        ? objects
+        : objectsWithoutStatus;
   }
 
   /** Updates the parsed objects of the cluster and the intent that was assembled from them. */
-  public void updateIntent(IntentSourceReadResult.Snapshot declared, IntentResult result) {
+  public void updateIntent(IntentSourceReadResult.Snapshot declared, IntentLoadResult result) {
     var now = IntentWithErrors.of(declared, result);
     var before = currentIntent;
     currentIntent = now;
@@ -276,7 +279,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
     var poll = answer.replyIfOk(FabricHealth.class).orElse(null);
     var snapshot = Map.copyOf(objects);
     var calculator =
-        new StatusCalculator(
+        new KubeStatusConditionCalculator(
             intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
             snapshot.keySet(),
             poll);
@@ -287,8 +290,8 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
             now(),
             wallClock());
     // Batches can be hours apart, so each has its own connection.
-    try (var api = new ObjectApplier(access)) {
-      ObjectApplier.writeAll(found.changes(), this::isLeader, change -> write(api, change));
+    try (var api = new ServerSideApplier(access)) {
+      ServerSideApplier.writeAll(found.changes(), this::isLeader, change -> write(api, change));
     }
     var next = now().plus(pollBackoff.pause());
     pollBackoff = pollBackoff.doubled();
@@ -306,12 +309,12 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
                     KubeApiConnectionConfig.describe(failure, KubeApiConnectionConfig.RBAC_FIX));
   }
 
-  private void write(ObjectApplier api, StatusChange change)
+  private void write(ServerSideApplier api, PendingKubeStatusUpdate change)
       throws IOException, InterruptedException {
     clock.sleep(WRITE_INTERVAL);
     var next = change.next();
     try {
-      ConditionWriter.writeStatus(api, next);
+      KubeConditionWriter.writeStatus(api, next);
     } catch (KubernetesClientException failed) {
       if (failed.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
         throw failed;
@@ -325,7 +328,7 @@ public final class KubeStatusWriter implements ObjectListener, ControlLoop.Task,
             known.uid().equals(next.uid()) ? known.withConditions(next.conditions()) : known);
     debouncer.recordWritten(change, now());
     for (var event : change.events()) {
-      ConditionWriter.recordEvent(api, next, event.value());
+      KubeConditionWriter.recordEvent(api, next, event.value());
     }
   }
 

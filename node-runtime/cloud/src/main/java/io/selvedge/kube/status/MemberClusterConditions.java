@@ -20,7 +20,7 @@ public record MemberClusterConditions(
   public record Condition(boolean isTrue, String reason, String message) {
     StatusCondition toStatus() {
       return new StatusCondition(
-          isTrue ? Status.TRUE : Status.FALSE, reason, AcceptedConditions.truncate(message));
+          isTrue ? Status.TRUE : Status.FALSE, reason, AcceptedConditionBuilder.truncate(message));
     }
   }
 

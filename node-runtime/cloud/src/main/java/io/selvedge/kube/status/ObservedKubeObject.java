@@ -7,7 +7,7 @@ import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ record ObservedKubeObject(
 
   ObservedKubeObject {
     conditions =
-        conditions.isEmpty() ? Collections.emptySortedMap() : Immutable.sortedMap(conditions);
+        conditions.isEmpty() ? Collections.emptySortedMap() : ImmutableCopies.sortedMap(conditions);
   }
 
   static ObservedKubeObject of(

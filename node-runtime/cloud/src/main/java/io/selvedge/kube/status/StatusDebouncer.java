@@ -61,7 +61,7 @@ final class StatusDebouncer {
    *
    * @param nextCheck the time at which more changes may become due without any new input
    */
-  record DueChanges(List<StatusChange> changes, Instant nextCheck) {}
+  record DueChanges(List<PendingKubeStatusUpdate> changes, Instant nextCheck) {}
 
   /** A new condition status that is not written before its due time. */
   private record PendingStatus(Status status, Instant due) {}
@@ -115,7 +115,9 @@ final class StatusDebouncer {
                 ? now
                 : now.plus(
                     found == Status.FALSE
-                            && !condition.reason().equals(StatusCalculator.DISCONNECTED)
+                            && !condition
+                                .reason()
+                                .equals(KubeStatusConditionCalculator.DISCONNECTED)
                         ? FALSE_DELAY
                         : UNKNOWN_DELAY);
         pending = new PendingStatus(found, due);
@@ -140,7 +142,7 @@ final class StatusDebouncer {
       Instant now,
       Instant wallClock) {
     var existing = new HashSet<String>();
-    var changes = new ArrayList<StatusChange>();
+    var changes = new ArrayList<PendingKubeStatusUpdate>();
     var nextCheck = Instant.MAX;
     for (var object : objects) {
       existing.add(object.location());
@@ -168,7 +170,7 @@ final class StatusDebouncer {
       } else if (now.isBefore(nextAllowed)) {
         nextCheck = nextCheck.isBefore(nextAllowed) ? nextCheck : nextAllowed;
       } else {
-        changes.add(new StatusChange(object, next));
+        changes.add(new PendingKubeStatusUpdate(object, next));
         nextCheck = earliest(nextCheck, limiter, now);
       }
     }
@@ -220,7 +222,7 @@ final class StatusDebouncer {
   }
 
   /** Records a write for rate limiting. Must be called for each change that was written. */
-  void recordWritten(StatusChange change, Instant now) {
+  void recordWritten(PendingKubeStatusUpdate change, Instant now) {
     var limiter = limiters.get(change.next().location());
     if (limiter != null) {
       limiter.recordWrite(!awaitsConfiguration(change.before()), now);

@@ -52,7 +52,7 @@ final class WarningEventSchedule {
           return object == null || !object.uid().equals(each.getValue().uid());
         });
     var desired = new HashMap<>(conditions);
-    warnings.keySet().forEach(each -> desired.putIfAbsent(each, AcceptedConditions.ACCEPTED));
+    warnings.keySet().forEach(each -> desired.putIfAbsent(each, AcceptedConditionBuilder.ACCEPTED));
     var due = new ArrayList<DueEvent>();
     desired.forEach((location, condition) -> {
       var object = objects.get(location);
@@ -75,7 +75,7 @@ final class WarningEventSchedule {
 
   private boolean isDue(String location, StatusCondition condition, Instant now) {
     var last = warnings.get(location);
-    if (last == null || condition.equals(AcceptedConditions.ACCEPTED)) {
+    if (last == null || condition.equals(AcceptedConditionBuilder.ACCEPTED)) {
       return true;
     }
     var interval = last.condition().equals(condition) ? REPEAT_INTERVAL : CHANGE_INTERVAL;
@@ -89,7 +89,7 @@ final class WarningEventSchedule {
   void onRecorded(DueEvent event, Instant now) {
     var object = event.object();
     attempts.remove(object.location());
-    if (event.condition().equals(AcceptedConditions.ACCEPTED)) {
+    if (event.condition().equals(AcceptedConditionBuilder.ACCEPTED)) {
       warnings.remove(object.location());
     } else {
       warnings.put(object.location(), new RecordedWarning(object.uid(), event.condition(), now));

@@ -4,8 +4,8 @@ package io.selvedge.kube.status;
 
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.control.ControlLoop;
-import io.selvedge.kube.control.LoopClock;
-import io.selvedge.kube.control.ObjectApplier;
+import io.selvedge.kube.control.ControlLoopClock;
+import io.selvedge.kube.control.ServerSideApplier;
 import io.selvedge.model.Backoff;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +24,7 @@ final class WarningEventWriter implements ControlLoop.Task {
   private final KubeApiConnectionConfig access;
   private final Map<String, ObservedKubeObject> objects;
   private final Supplier<@Nullable IntentWithErrors> intent;
-  private final LoopClock clock;
+  private final ControlLoopClock clock;
   private final WarningEventSchedule schedule = new WarningEventSchedule();
 
   private volatile @Nullable String lastError;
@@ -39,7 +39,7 @@ final class WarningEventWriter implements ControlLoop.Task {
       KubeApiConnectionConfig access,
       Map<String, ObservedKubeObject> objects,
       Supplier<@Nullable IntentWithErrors> intent,
-      LoopClock clock) {
+      ControlLoopClock clock) {
     this.access = access;
     this.objects = objects;
     this.intent = intent;
@@ -67,12 +67,12 @@ final class WarningEventWriter implements ControlLoop.Task {
     if (current == null) {
       return BATCH_INTERVAL;
     }
-    var conditions = new AcceptedConditions(current).ofObjectsWithoutStatus();
-    try (var api = new ObjectApplier(access)) {
+    var conditions = new AcceptedConditionBuilder(current).ofObjectsWithoutStatus();
+    try (var api = new ServerSideApplier(access)) {
       for (var event : schedule.nextBatch(objects, conditions, clock.instant())) {
         var now = clock.instant();
         try {
-          ConditionWriter.recordEvent(api, event.object(), event.condition());
+          KubeConditionWriter.recordEvent(api, event.object(), event.condition());
         } catch (RuntimeException failed) {
           schedule.onFailed(event, now);
           throw failed;

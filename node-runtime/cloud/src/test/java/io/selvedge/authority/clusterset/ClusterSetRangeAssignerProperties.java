@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.authority.clusterset.ClusterSetRangeAssigner.Assigned;
 import io.selvedge.authority.clusterset.ClusterSetRangeAssigner.Rejected;
+import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.RemoteCidrLimits;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -279,7 +279,7 @@ class ClusterSetRangeAssignerProperties {
                     false,
                     before == null ? new TreeSet<>() : before.blockedCidrs(),
                     false,
-                    MembershipVersion.of(1)));
+                    ClusterSetMembershipVersion.of(1)));
         real.put(ranges.name(), ranges);
       }
       return result;
@@ -290,7 +290,7 @@ class ClusterSetRangeAssignerProperties {
       var local = new TreeSet<>(ranges.podCidrs());
       local.addAll(ranges.reservedCidrs());
       return new ClusterSetRangeAssigner.ClusterAddresses(
-          ranges, new RemoteCidrLimits(ranges.name(), allowed, local));
+          ranges, new AllowedRemoteClusterCidrs(ranges.name(), allowed, local));
     }
 
     /** Follows each pod CIDR to every other cluster and back, as the connectors do. */

@@ -5,9 +5,9 @@ package io.selvedge.intent.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.manifest.SampleManifests;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ class IncrementalManifestReaderProperties {
     var directory = new ManifestDirectoryReader(path);
     var reader = new IncrementalManifestReader(directory);
     var cache = new IntentAssembler.Cache();
-    var last = LastGoodObjects.EMPTY;
+    var last = LastGoodManifestObjects.EMPTY;
     for (int step = 0; step < 80; step++) {
       int number = random.nextInt(3);
       var file = path.resolve(number + ".yaml");
@@ -58,7 +58,7 @@ class IncrementalManifestReaderProperties {
 
       assertThat(read.declarations()).containsExactlyInAnyOrderElementsOf(all.declarations());
       assertThat(result).isEqualTo(IntentAssembler.assemble("intent", all, last));
-      last = ((IntentResult.Loaded) result).good();
+      last = ((IntentLoadResult.Loaded) result).good();
     }
   }
 

@@ -5,7 +5,7 @@ package io.selvedge.intent.directory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.intent.manifest.YamlField;
@@ -153,7 +153,7 @@ public class ManifestDirectoryReaderTest {
       String file, String old, String now, String field, String problem) throws IOException {
     edit(file, old, now);
 
-    var rejected = (IntentResult.Rejected) new ManifestDirectoryReader(directory).read();
+    var rejected = (IntentLoadResult.Rejected) new ManifestDirectoryReader(directory).read();
 
     var error = rejected.errors().getFirst();
     assertThat(error.file()).isEqualTo(file);
@@ -166,7 +166,7 @@ public class ManifestDirectoryReaderTest {
   void reportsOnlyTheUnparsableFile() throws IOException {
     Files.writeString(directory.resolve("nodes.yaml"), "kind: [");
 
-    var rejected = (IntentResult.Rejected) new ManifestDirectoryReader(directory).read();
+    var rejected = (IntentLoadResult.Rejected) new ManifestDirectoryReader(directory).read();
 
     assertThat(rejected.errors()).extracting(ManifestError::file).containsExactly("nodes.yaml");
   }
@@ -175,14 +175,14 @@ public class ManifestDirectoryReaderTest {
   void rejectsMissingOrDuplicateFabric() throws IOException {
     String second = Files.readString(directory.resolve("fabric.yaml")).replace("beijing", "other");
     Files.writeString(directory.resolve("second.yaml"), second);
-    var two = (IntentResult.Rejected) new ManifestDirectoryReader(directory).read();
+    var two = (IntentLoadResult.Rejected) new ManifestDirectoryReader(directory).read();
     assertThat(two.errors())
         .extracting(ManifestError::fix)
         .containsExactly("declare exactly one Fabric");
 
     Files.delete(directory.resolve("second.yaml"));
     Files.delete(directory.resolve("fabric.yaml"));
-    var none = (IntentResult.Rejected) new ManifestDirectoryReader(directory).read();
+    var none = (IntentLoadResult.Rejected) new ManifestDirectoryReader(directory).read();
     assertThat(none.errors()).singleElement().matches(e -> e.problem().contains("no Fabric"));
   }
 
@@ -191,11 +191,11 @@ public class ManifestDirectoryReaderTest {
     var empty = Files.createDirectory(temp.resolve("empty"));
 
     assertThat(new ManifestDirectoryReader(empty).read())
-        .isInstanceOf(IntentResult.Unreadable.class);
+        .isInstanceOf(IntentLoadResult.Unreadable.class);
     assertThat(new ManifestDirectoryReader(temp.resolve("missing")).read())
-        .isInstanceOf(IntentResult.Unreadable.class);
+        .isInstanceOf(IntentLoadResult.Unreadable.class);
     assertThat(new ManifestDirectoryReader(directory.resolve("fabric.yaml")).read())
-        .isInstanceOf(IntentResult.Unreadable.class);
+        .isInstanceOf(IntentLoadResult.Unreadable.class);
   }
 
   @Test
@@ -206,14 +206,14 @@ public class ManifestDirectoryReaderTest {
     Files.createDirectory(directory.resolve("below.yaml"));
 
     assertThat(new ManifestDirectoryReader(directory).read())
-        .isInstanceOf(IntentResult.Loaded.class);
+        .isInstanceOf(IntentLoadResult.Loaded.class);
   }
 
   @Test
   void rejectsFileThatIsNotUtf8() throws IOException {
     Files.write(directory.resolve("latin.yaml"), new byte[] {'a', ':', ' ', (byte) 0xe9});
 
-    var rejected = (IntentResult.Rejected) new ManifestDirectoryReader(directory).read();
+    var rejected = (IntentLoadResult.Rejected) new ManifestDirectoryReader(directory).read();
 
     assertThat(rejected.errors()).extracting(ManifestError::file).containsExactly("latin.yaml");
   }
@@ -233,8 +233,8 @@ public class ManifestDirectoryReaderTest {
     assertThatThrownBy(() -> UnvalidatedManifestObject.of(file)).hasMessageContaining("4 MiB");
   }
 
-  public static Intent loaded(IntentResult reading) {
-    assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
-    return ((IntentResult.Loaded) reading).intent();
+  public static Intent loaded(IntentLoadResult reading) {
+    assertThat(reading).isInstanceOf(IntentLoadResult.Loaded.class);
+    return ((IntentLoadResult.Loaded) reading).intent();
   }
 }

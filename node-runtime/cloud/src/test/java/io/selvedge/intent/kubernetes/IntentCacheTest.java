@@ -4,10 +4,10 @@ package io.selvedge.intent.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +35,7 @@ class IntentCacheTest {
   private IntentCache cache = restartedCache(0);
 
   /** Creates a cache that restarts from the given resource version and the given objects. */
-  private static IntentCache restartedCache(long version, CachedObject... before) {
+  private static IntentCache restartedCache(long version, CachedKubernetesObject... before) {
     return new IntentCache(
         EnumSet.allOf(IntentObjectKind.class),
         Stream.of(before).flatMap(each -> each.declared().declarations().stream()).toList(),
@@ -54,9 +54,9 @@ class IntentCacheTest {
   @Test
   void appliesWatchEventsAsTheyArrive() {
     listCluster(10, 3);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 11)), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 12), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Bookmark(20), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(4, 11)), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node1", 12), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Bookmark(20), now);
     advance(Duration.ofSeconds(1));
 
     assertThat(desiredNodes()).containsExactly("node2", "node3", "node4");
@@ -88,7 +88,7 @@ class IntentCacheTest {
     assertThat(whole().unconfirmed())
         .extracting(IntentSourceReadResult.Rejection::restriction)
         .hasSize(3)
-        .containsOnly(new RejectedChangeAccessRemoval.NodeDeleted());
+        .containsOnly(new RestrictionsFromInvalidManifest.NodeDeleted());
 
     confirm(errors().getFirst(), 91);
     assertThat(frozenNodes()).isEmpty();
@@ -110,7 +110,8 @@ class IntentCacheTest {
   void defersBurstOfIndividualDeletions() {
     listCluster(10, 20);
     for (int i = 1; i <= 5; i++) {
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+      cache.apply(
+          IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node" + i, 10 + i), now);
       advance(Duration.ofMillis(900));
       assertThat(desiredNodes()).hasSize(20);
     }
@@ -122,13 +123,14 @@ class IntentCacheTest {
   void defersSlowDeletionsThatExceedTheLimit() {
     listCluster(10, 20);
     for (int i = 1; i <= 5; i++) {
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node" + i, 10 + i), now);
+      cache.apply(
+          IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node" + i, 10 + i), now);
       advance(Duration.ofSeconds(2));
     }
     assertThat(frozenNodes()).containsExactly("node3", "node4", "node5");
 
     advance(Duration.ofMinutes(2));
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node6", 20), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node6", 20), now);
     advance(Duration.ofSeconds(1));
     assertThat(frozenNodes()).hasSize(3);
     assertThat(desiredNodes()).doesNotContain("node6");
@@ -137,10 +139,10 @@ class IntentCacheTest {
   @Test
   void appliesDeletionDespiteConstantChurn() {
     listCluster(10, 20);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 11), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node1", 11), now);
     for (int i = 12; i < 36; i += 2) {
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(30, i)), now);
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node30", i + 1), now);
+      cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(30, i)), now);
+      cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node30", i + 1), now);
       advance(Duration.ofMillis(900));
     }
     assertThat(desiredNodes()).doesNotContain("node1");
@@ -151,7 +153,7 @@ class IntentCacheTest {
   void cancelsDeferredDeletionWhenNodeReappears() {
     listCluster(10, 20);
     cache.apply(IntentObjectKind.NODE, list(90, nodes(4, 20)), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(1, 91)), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(1, 91)), now);
 
     assertThat(frozenNodes()).containsExactly("node2", "node3");
     assertThat(desiredNodes()).contains("node1");
@@ -169,11 +171,13 @@ class IntentCacheTest {
   void keepsDesiredStateWhenServerIsRestoredFromBackup() {
     listCluster(100, 3);
     cache.apply(
-        IntentObjectKind.NODE, new WatchUpdate.Changed(node(2, 150, "10.244.99.0/24")), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+        IntentObjectKind.NODE,
+        new KubernetesWatchUpdate.Changed(node(2, 150, "10.244.99.0/24")),
+        now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(4, 160)), now);
 
     var backup = List.of(node(1, 100), node(2, 100), node(3, 100));
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.FullList(120, backup), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.FullList(120, backup), now);
     assertThat(frozenNodes()).containsExactly("node2", "node4");
     assertThat(errors())
         .singleElement()
@@ -181,17 +185,20 @@ class IntentCacheTest {
         .startsWith("nodes: the API server has lost changes");
 
     // The kubelet updates its Node, which raises the resource version.
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.FullList(125, backup), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(2, 124)), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.FullList(125, backup), now);
     assertThat(frozenNodes()).containsExactly("node2", "node4");
 
     // Kubernetes loses contact with the kubelet, which is no confirmation either.
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(unknown(node(2, 126))), now);
+    cache.apply(
+        IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(unknown(node(2, 126))), now);
     assertThat(frozenNodes()).containsExactly("node2", "node4");
 
     cache.apply(
-        IntentObjectKind.NODE, new WatchUpdate.Changed(node(2, 130, "10.244.99.0/24")), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 131)), now);
+        IntentObjectKind.NODE,
+        new KubernetesWatchUpdate.Changed(node(2, 130, "10.244.99.0/24")),
+        now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(4, 131)), now);
     assertThat(frozenNodes()).isEmpty();
     assertThat(desiredNodes()).containsExactly("node1", "node2", "node3", "node4");
   }
@@ -205,9 +212,9 @@ class IntentCacheTest {
     for (long version : List.of(155L, 1_000_000_100L)) {
       cache = restartedCache(0);
       listCluster(100, 20);
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(21, 150)), now);
+      cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(21, 150)), now);
       if (version < 1000) {
-        cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(1, 151)), now);
+        cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(1, 151)), now);
       }
 
       cache.apply(IntentObjectKind.NODE, list(version, nodes(1, 20)), now);
@@ -220,8 +227,8 @@ class IntentCacheTest {
     for (long version : List.of(12L, 140L, 1_000_000_100L)) {
       cache = restartedCache(0);
       listCluster(10, 20);
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", 130), now);
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node2", 131), now);
+      cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node1", 130), now);
+      cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node2", 131), now);
       advance(Duration.ofSeconds(1));
       assertThat(desiredNodes()).hasSize(18);
 
@@ -232,7 +239,8 @@ class IntentCacheTest {
       var error = errors().getFirst();
       assertThat(error).startsWith("nodes: unexpected objects appeared on the API server");
 
-      cache.apply(IntentObjectKind.NODE, new WatchUpdate.Deleted("node1", version + 2), now);
+      cache.apply(
+          IntentObjectKind.NODE, new KubernetesWatchUpdate.Deleted("node1", version + 2), now);
       assertThat(frozenNodes()).containsExactly("node2");
       confirm(errors().getFirst(), version + 3);
       assertThat(desiredNodes()).hasSize(19).contains("node2");
@@ -264,7 +272,7 @@ class IntentCacheTest {
     var before = new ArrayList<>(List.of(nodes(1, 20)));
     before.set(1, node(2, 1, "10.244.99.0/24"));
     before.add(fabric(1, ""));
-    cache = restartedCache(100, before.toArray(CachedObject[]::new));
+    cache = restartedCache(100, before.toArray(CachedKubernetesObject[]::new));
     cache.apply(IntentObjectKind.FABRIC, list(50, fabric(1, "")), now);
     cache.apply(IntentObjectKind.NODE, list(50, nodes(2, 21)), now);
     listOthers(50);
@@ -282,7 +290,10 @@ class IntentCacheTest {
     listCluster(10, 1);
     cache.apply(IntentObjectKind.SERVICE, list(11, services(1, 20)), now);
     for (int i = 1; i <= 9; i++) {
-      cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.Deleted("shop/till" + i, 11 + i), now);
+      cache.apply(
+          IntentObjectKind.SERVICE,
+          new KubernetesWatchUpdate.Deleted("shop/till" + i, 11 + i),
+          now);
     }
     assertThat(whole().declarations()).hasSize(2 + 11);
 
@@ -300,7 +311,8 @@ class IntentCacheTest {
     listCluster(10, 3);
     cache.apply(IntentObjectKind.COMMUNITY, list(20, communities(3)), now);
     for (int i = 1; i <= 3; i++) {
-      cache.apply(IntentObjectKind.COMMUNITY, new WatchUpdate.Deleted("line" + i, 20 + i), now);
+      cache.apply(
+          IntentObjectKind.COMMUNITY, new KubernetesWatchUpdate.Deleted("line" + i, 20 + i), now);
       assertThat(whole().declarations()).hasSize(4 + 3 - i);
       assertThat(errors()).isEmpty();
     }
@@ -340,10 +352,11 @@ class IntentCacheTest {
     var pools =
         IntStream.rangeClosed(1, 5)
             .mapToObj(i -> object(IntentObjectKind.POOL, "pool" + i, Map.of("disabled", true)))
-            .toArray(CachedObject[]::new);
+            .toArray(CachedKubernetesObject[]::new);
     cache.apply(IntentObjectKind.POOL, list(20, pools), now);
     for (int i = 1; i <= 3; i++) {
-      cache.apply(IntentObjectKind.POOL, new WatchUpdate.Deleted("pool" + i, 20 + i), now);
+      cache.apply(
+          IntentObjectKind.POOL, new KubernetesWatchUpdate.Deleted("pool" + i, 20 + i), now);
     }
 
     assertThat(whole().declarations()).hasSize(2 + 2);
@@ -382,10 +395,13 @@ class IntentCacheTest {
   @Test
   void observedPolicyDeletionAppliesAtOnce() {
     listCluster(10, 1);
-    cache.apply(IntentObjectKind.POLICY, new WatchUpdate.Changed(policy("a", 11, "Ingress")), now);
+    cache.apply(
+        IntentObjectKind.POLICY,
+        new KubernetesWatchUpdate.Changed(policy("a", 11, "Ingress")),
+        now);
     assertThat(whole().lacks("NetworkPolicy", "default/a")).isFalse();
 
-    cache.apply(IntentObjectKind.POLICY, new WatchUpdate.Deleted("default/a", 12), now);
+    cache.apply(IntentObjectKind.POLICY, new KubernetesWatchUpdate.Deleted("default/a", 12), now);
     assertThat(whole().lacks("NetworkPolicy", "default/a")).isTrue();
   }
 
@@ -399,8 +415,10 @@ class IntentCacheTest {
     assertThat(cache.replayVersion(IntentObjectKind.POLICY)).isEqualTo(100);
     assertThat(cache.acceptedVersion(IntentObjectKind.POLICY)).isZero();
 
-    cache.apply(IntentObjectKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/a"), now);
-    cache.apply(IntentObjectKind.POLICY, new WatchUpdate.DeletedWhileUnwatched("default/c"), now);
+    cache.apply(
+        IntentObjectKind.POLICY, new KubernetesWatchUpdate.DeletedWhileUnwatched("default/a"), now);
+    cache.apply(
+        IntentObjectKind.POLICY, new KubernetesWatchUpdate.DeletedWhileUnwatched("default/c"), now);
     assertThat(unconfirmedKeys()).containsExactly("NetworkPolicy default/b");
     assertThat(whole().lacks("NetworkPolicy", "default/c")).isFalse();
 
@@ -441,8 +459,9 @@ class IntentCacheTest {
   }
 
   /** Restarts with policies that were accepted at version 100, and lists at version 200. */
-  private void restartWithPolicies(List<CachedObject> stored, CachedObject... listed) {
-    cache = restartedCache(5, stored.toArray(CachedObject[]::new));
+  private void restartWithPolicies(
+      List<CachedKubernetesObject> stored, CachedKubernetesObject... listed) {
+    cache = restartedCache(5, stored.toArray(CachedKubernetesObject[]::new));
     cache.acceptedUpTo(IntentObjectKind.POLICY, 100);
     cache.apply(IntentObjectKind.FABRIC, list(200, fabric(1, "")), now);
     cache.apply(IntentObjectKind.NODE, list(200, nodes(1, 1)), now);
@@ -453,25 +472,26 @@ class IntentCacheTest {
     return whole().unconfirmed().stream().map(IntentSourceReadResult.Rejection::key).toList();
   }
 
-  private static CachedObject policy(String name, long version, String type) {
+  private static CachedKubernetesObject policy(String name, long version, String type) {
     var declared =
         object(IntentObjectKind.POLICY, name, Map.of("policyTypes", List.of(type))).declared();
-    return new CachedObject("default/" + name, version, declared, "");
+    return new CachedKubernetesObject("default/" + name, version, declared, "");
   }
 
-  private void listOthersWith(IntentObjectKind kind, WatchUpdate.FullList list) {
+  private void listOthersWith(IntentObjectKind kind, KubernetesWatchUpdate.FullList list) {
     EnumSet.complementOf(EnumSet.of(IntentObjectKind.FABRIC, IntentObjectKind.NODE))
         .forEach(each -> cache.apply(each, each == kind ? list : list(list.version()), now));
   }
 
-  private static CachedObject[] communities(int count) {
+  private static CachedKubernetesObject[] communities(int count) {
     var spec = Map.of("members", List.of("beijing.node1"));
     return IntStream.rangeClosed(1, count)
         .mapToObj(i -> object(IntentObjectKind.COMMUNITY, "line" + i, spec))
-        .toArray(CachedObject[]::new);
+        .toArray(CachedKubernetesObject[]::new);
   }
 
-  private static CachedObject object(IntentObjectKind kind, String name, Map<String, ?> spec) {
+  private static CachedKubernetesObject object(
+      IntentObjectKind kind, String name, Map<String, ?> spec) {
     return cachedObject(
         name,
         11,
@@ -487,8 +507,8 @@ class IntentCacheTest {
   void keepsConfirmationCodeWhileServicesChangeAfterRestore() {
     cache.apply(IntentObjectKind.SERVICE, list(90, services(1, 20)), now);
     listCluster(100, 3);
-    cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.Bookmark(150), now);
-    cache.apply(IntentObjectKind.NODE, new WatchUpdate.Changed(node(4, 160)), now);
+    cache.apply(IntentObjectKind.SERVICE, new KubernetesWatchUpdate.Bookmark(150), now);
+    cache.apply(IntentObjectKind.NODE, new KubernetesWatchUpdate.Changed(node(4, 160)), now);
 
     cache.apply(IntentObjectKind.NODE, list(120, nodes(1, 3)), now);
     cache.apply(IntentObjectKind.SERVICE, list(120, services(3, 22)), now);
@@ -497,7 +517,8 @@ class IntentCacheTest {
         .anyMatch(error -> error.contains("are ignored: shop/till21, shop/till22;"));
 
     var before = errors().getFirst();
-    cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.Deleted("shop/till21", 121), now);
+    cache.apply(
+        IntentObjectKind.SERVICE, new KubernetesWatchUpdate.Deleted("shop/till21", 121), now);
     confirm(before, 122);
     assertThat(errors()).isEmpty();
     assertThat(whole().declarations()).hasSize(1 + 3 + 19);
@@ -507,7 +528,7 @@ class IntentCacheTest {
   void keepsObjectsWhenListPermissionIsDenied() {
     listCluster(10, 1);
     cache.apply(IntentObjectKind.SERVICE, list(11, services(1, 2)), now);
-    cache.apply(IntentObjectKind.SERVICE, new WatchUpdate.ListDenied(), now);
+    cache.apply(IntentObjectKind.SERVICE, new KubernetesWatchUpdate.ListDenied(), now);
     assertThat(whole().declarations()).hasSize(2 + 2);
     assertThat(errors())
         .containsExactly(
@@ -520,7 +541,7 @@ class IntentCacheTest {
     assertThat(errors()).isEmpty();
   }
 
-  private static CachedObject[] services(int first, int last) {
+  private static CachedKubernetesObject[] services(int first, int last) {
     return IntStream.rangeClosed(first, last)
         .mapToObj(i ->
             cachedObject(
@@ -536,7 +557,7 @@ class IntentCacheTest {
                     Map.of("name", "till" + i, "namespace", "shop"),
                     "spec",
                     Map.of("clusterIP", "10.96.0." + i))))
-        .toArray(CachedObject[]::new);
+        .toArray(CachedKubernetesObject[]::new);
   }
 
   /** Lists a cluster with a Fabric and the given number of nodes. */
@@ -560,7 +581,9 @@ class IntentCacheTest {
     var number = CONFIRMATION.matcher(error);
     assertThat(number.find()).isTrue();
     cache.apply(
-        IntentObjectKind.FABRIC, new WatchUpdate.Changed(fabric(version, number.group(1))), now);
+        IntentObjectKind.FABRIC,
+        new KubernetesWatchUpdate.Changed(fabric(version, number.group(1))),
+        now);
   }
 
   private IntentSourceReadResult.Snapshot whole() {
@@ -569,8 +592,8 @@ class IntentCacheTest {
 
   private List<String> desiredNodes() {
     return whole().declarations().stream()
-        .filter(DeclaredObject.OfNode.class::isInstance)
-        .map(declaration -> ((DeclaredObject.OfNode) declaration).node().name())
+        .filter(DeclaredManifestObject.OfNode.class::isInstance)
+        .map(declaration -> ((DeclaredManifestObject.OfNode) declaration).node().name())
         .toList();
   }
 
@@ -592,21 +615,22 @@ class IntentCacheTest {
     return new ArrayList<>(errors);
   }
 
-  private static WatchUpdate.FullList list(long version, CachedObject... objects) {
-    return new WatchUpdate.FullList(version, List.of(objects));
+  private static KubernetesWatchUpdate.FullList list(
+      long version, CachedKubernetesObject... objects) {
+    return new KubernetesWatchUpdate.FullList(version, List.of(objects));
   }
 
-  private static CachedObject[] nodes(int first, int last) {
+  private static CachedKubernetesObject[] nodes(int first, int last) {
     return IntStream.rangeClosed(first, last)
         .mapToObj(i -> node(i, 1))
-        .toArray(CachedObject[]::new);
+        .toArray(CachedKubernetesObject[]::new);
   }
 
-  private static CachedObject node(int number, long version) {
+  private static CachedKubernetesObject node(int number, long version) {
     return node(number, version, "10.244.%d.0/24".formatted(number));
   }
 
-  private static CachedObject node(int number, long version, String podCidr) {
+  private static CachedKubernetesObject node(int number, long version, String podCidr) {
     var name = "node" + number;
     return cachedObject(
         name,
@@ -623,14 +647,14 @@ class IntentCacheTest {
             Map.of("podCIDRs", List.of(podCidr))));
   }
 
-  private static CachedObject unknown(CachedObject node) {
+  private static CachedKubernetesObject unknown(CachedKubernetesObject node) {
     var manifest = new HashMap<>(node.declared().declarations().getFirst().manifest().fields());
     manifest.put(
         "status", Map.of("conditions", List.of(Map.of("type", "Ready", "status", "Unknown"))));
     return cachedObject(node.name(), node.version(), "", manifest);
   }
 
-  private static CachedObject fabric(long version, String confirmed) {
+  private static CachedKubernetesObject fabric(long version, String confirmed) {
     return cachedObject(
         "beijing",
         version,
@@ -653,8 +677,9 @@ class IntentCacheTest {
                         .toList())));
   }
 
-  private static CachedObject cachedObject(
+  private static CachedKubernetesObject cachedObject(
       String name, long version, String confirmed, Map<String, ?> manifest) {
-    return new CachedObject(name, version, ManifestReader.read(name, manifest), confirmed);
+    return new CachedKubernetesObject(
+        name, version, ManifestReader.read(name, manifest), confirmed);
   }
 }

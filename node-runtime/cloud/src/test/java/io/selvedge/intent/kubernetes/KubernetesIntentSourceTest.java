@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
@@ -62,7 +62,7 @@ class KubernetesIntentSourceTest {
   private volatile String denied = "none";
   private volatile String services = "[]";
   private volatile String policies = "[]";
-  private volatile List<DeclaredObject> stored = List.of();
+  private volatile List<DeclaredManifestObject> stored = List.of();
   private volatile int errorStatus = 403;
   private volatile Duration watchDuration = Duration.ofHours(1);
   private volatile int serverVersion = 7;
@@ -146,11 +146,11 @@ class KubernetesIntentSourceTest {
         },
         version(),
         0.1,
-        ObjectListener.NONE);
+        KubernetesObjectListener.NONE);
   }
 
-  private AcceptedResourceVersionFile version() {
-    return new AcceptedResourceVersionFile(directory.resolve("version"));
+  private ResourceVersionCheckpointFile version() {
+    return new ResourceVersionCheckpointFile(directory.resolve("version"));
   }
 
   @Test

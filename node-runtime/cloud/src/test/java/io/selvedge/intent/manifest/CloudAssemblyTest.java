@@ -4,15 +4,15 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.Intent;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +38,8 @@ class CloudAssemblyTest {
                 "flannel",
                 node("more", NodeManifestParser.AUTHORITY + ": ''", "10.244.3.0/24", "10.99.1.4"))
             .intent();
-    assertThat(of(intent, "cloud2").roles()).containsExactly(Role.AGENT);
-    assertThat(of(intent, "more").roles()).containsExactly(Role.CLOUD);
+    assertThat(of(intent, "cloud2").roles()).containsExactly(NodeRole.AGENT);
+    assertThat(of(intent, "more").roles()).containsExactly(NodeRole.CLOUD);
     assertThat(cloud(intent).pods()).hasToString("[10.244.0.0/24, 10.244.2.0/23]");
     assertThat(cloud(intent).hosts())
         .hasToString("{10.99.1.2=10.244.0.1, 10.99.1.3=10.244.2.1, 10.99.1.4=10.244.3.1}");
@@ -93,7 +93,7 @@ class CloudAssemblyTest {
                 "flannel",
                 node(
                     "edge2",
-                    "%s, %s: '%s'".formatted(EDGE, CloudToEdgeAccess.LABEL, value),
+                    "%s, %s: '%s'".formatted(EDGE, CloudToEdgeAccessSettings.LABEL, value),
                     "10.244.3.0/24",
                     "192.168.1.1"))
             .intent();
@@ -123,7 +123,7 @@ class CloudAssemblyTest {
    * Assembles an example with additional manifests. Also asserts that the manifests survive being
    * written and reread, as the last good copy is.
    */
-  private static IntentResult.Loaded read(String example, String more) throws IOException {
+  private static IntentLoadResult.Loaded read(String example, String more) throws IOException {
     var directory = Path.of("../../examples", example);
     var declared =
         ManifestReader.read(
@@ -135,10 +135,10 @@ class CloudAssemblyTest {
     assertThat(
             ManifestReader.read("again.yaml", SampleManifests.storedText(declared.declarations()))
                 .declarations())
-        .map(DeclaredObject::content)
-        .isEqualTo(declared.declarations().stream().map(DeclaredObject::content).toList());
-    return (IntentResult.Loaded)
-        IntentAssembler.assemble("intent", declared, LastGoodObjects.EMPTY);
+        .map(DeclaredManifestObject::content)
+        .isEqualTo(declared.declarations().stream().map(DeclaredManifestObject::content).toList());
+    return (IntentLoadResult.Loaded)
+        IntentAssembler.assemble("intent", declared, LastGoodManifestObjects.EMPTY);
   }
 
   private static String node(String name, String labels, String pods, String address) {
@@ -158,7 +158,7 @@ status: { addresses: [{ type: InternalIP, address: %s }] }
     return Objects.requireNonNull(intent.nodes().get(node));
   }
 
-  private static CloudNetwork cloud(Intent intent) {
+  private static CloudPodNetworkSettings cloud(Intent intent) {
     return Objects.requireNonNull(intent.fabric().cloud());
   }
 }

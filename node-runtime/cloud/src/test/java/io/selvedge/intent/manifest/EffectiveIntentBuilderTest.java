@@ -4,20 +4,20 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
-import io.selvedge.intent.RejectedChangeAccessRemoval;
-import io.selvedge.intent.UnknownReadinessNodeIndex;
+import io.selvedge.intent.RestrictionsFromInvalidManifest;
+import io.selvedge.intent.UnreachableNodeIndex;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.directory.ManifestDirectoryReaderTest;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
@@ -229,12 +229,12 @@ class EffectiveIntentBuilderTest {
   void rejectedNodeLosesTheAccessThatItsLabelsRemove(String podCidr) throws IOException {
     var relay = IntentAssembler.RELAY_LABEL + ": \"\", ";
     replace("node1.yaml", "labels: { ", "labels: { " + relay);
-    assertThat(node("node1").roles()).contains(Role.RELAY);
+    assertThat(node("node1").roles()).contains(NodeRole.RELAY);
 
-    replace("node1.yaml", relay, CloudToEdgeAccess.LABEL + ": \"false\", ");
+    replace("node1.yaml", relay, CloudToEdgeAccessSettings.LABEL + ": \"false\", ");
     replace("node1.yaml", "10.244.1.0/24", podCidr);
     assertThat(podCidrs("node1")).isEqualTo("[10.244.1.0/24]");
-    assertThat(node("node1").roles()).containsExactly(Role.EDGE);
+    assertThat(node("node1").roles()).containsExactly(NodeRole.EDGE);
     assertThat(node("node1").cloudAccess().denied()).isTrue();
   }
 
@@ -249,8 +249,8 @@ class EffectiveIntentBuilderTest {
     assertThat(unknownNodes(reload())).isEmpty();
   }
 
-  private static Set<String> unknownNodes(IntentResult result) {
-    return new UnknownReadinessNodeIndex().namesIn(((IntentResult.Loaded) result).good());
+  private static Set<String> unknownNodes(IntentLoadResult result) {
+    return new UnreachableNodeIndex().namesIn(((IntentLoadResult.Loaded) result).good());
   }
 
   @Test
@@ -262,7 +262,7 @@ class EffectiveIntentBuilderTest {
         new IntentSourceReadResult.Rejection(
             "Node node1",
             new ManifestError("nodes", 0, 0, "", "were deleted", "confirm"),
-            new RejectedChangeAccessRemoval.NodeDeleted());
+            new RestrictionsFromInvalidManifest.NodeDeleted());
     var files = (IntentSourceReadResult.Snapshot) new ManifestDirectoryReader(directory).declared();
     effective.update(
         "intent", new IntentSourceReadResult.Snapshot(files.declarations(), List.of(unconfirmed)));
@@ -409,15 +409,15 @@ class EffectiveIntentBuilderTest {
     Files.delete(lastGoodFile());
     restart();
     write("node1.yaml", "kind: [");
-    assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
+    assertThat(reload()).isInstanceOf(IntentLoadResult.Rejected.class);
     assertThat(lastGoodFile()).doesNotExist();
 
     Files.writeString(lastGoodFile(), "files: [");
     restart();
-    assertThat(reload()).isInstanceOf(IntentResult.Rejected.class);
+    assertThat(reload()).isInstanceOf(IntentLoadResult.Rejected.class);
 
     write("node1.yaml", SampleManifests.node(1));
-    assertThat(reload()).isInstanceOf(IntentResult.Loaded.class);
+    assertThat(reload()).isInstanceOf(IntentLoadResult.Loaded.class);
   }
 
   /** Many clusters already contain invalid Services when their desired state is first read. */
@@ -454,10 +454,13 @@ class EffectiveIntentBuilderTest {
   spec: { clusterIP: None, selector: { c: "\\ud800\\n\\0\\u00e9" } } }] }
 """);
     assertThat(reload().errors()).isEmpty();
-    var before = effective.accepted().stream().map(DeclaredObject::content).toList();
+    var before = effective.accepted().stream().map(DeclaredManifestObject::content).toList();
     restart();
 
-    assertThat(effective.accepted()).map(DeclaredObject::content).hasSize(6).isEqualTo(before);
+    assertThat(effective.accepted())
+        .map(DeclaredManifestObject::content)
+        .hasSize(6)
+        .isEqualTo(before);
   }
 
   @Test
@@ -491,7 +494,7 @@ class EffectiveIntentBuilderTest {
     return addresses;
   }
 
-  private IntentResult reload() throws IOException {
+  private IntentLoadResult reload() throws IOException {
     return effective.update(
         "intent",
         (IntentSourceReadResult.Snapshot) new ManifestDirectoryReader(directory).declared());
@@ -621,7 +624,7 @@ class EffectiveIntentBuilderTest {
         new IntentSourceReadResult.Rejection(
             "Node node1",
             new ManifestError("nodes", 0, 0, "", "deleted", ""),
-            new RejectedChangeAccessRemoval.NodeDeleted());
+            new RestrictionsFromInvalidManifest.NodeDeleted());
     effective.update(
         "intent", new IntentSourceReadResult.Snapshot(rest.declarations(), List.of(deleted)));
     restart();

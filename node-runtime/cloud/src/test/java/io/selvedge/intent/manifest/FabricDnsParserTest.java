@@ -4,8 +4,8 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.model.FabricDns;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.model.FabricDnsSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,8 +32,8 @@ class FabricDnsParserTest {
     var read = ManifestReader.read("a.yaml", FABRIC.formatted("{}\n  requirePostQuantum: true"));
     var written = ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
     assertThat(List.of(read, written, ManifestReader.read("c.yaml", FABRIC.formatted("{}"))))
-        .extracting(
-            each -> ((DeclaredObject.OfFabric) each.declarations().getFirst()).requirePostQuantum())
+        .extracting(each ->
+            ((DeclaredManifestObject.OfFabric) each.declarations().getFirst()).requirePostQuantum())
         .containsExactly(true, true, false);
   }
 
@@ -46,7 +46,7 @@ class FabricDnsParserTest {
                 "{ stubDomains: { Corp.Example.: [10.0.0.53, '[fd00::53]:5353'] },"
                     + " upstreamServers: ['fd00::1'], redirectKubeDNS: false }"));
     var expected =
-        new FabricDns(
+        new FabricDnsSettings(
             new TreeMap<>(
                 Map.of(
                     "corp.example",
@@ -57,7 +57,8 @@ class FabricDnsParserTest {
 
     var written = ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
     assertThat(List.of(read, written))
-        .extracting(each -> ((DeclaredObject.OfFabric) each.declarations().getFirst()).dns())
+        .extracting(
+            each -> ((DeclaredManifestObject.OfFabric) each.declarations().getFirst()).dns())
         .containsOnly(expected);
   }
 

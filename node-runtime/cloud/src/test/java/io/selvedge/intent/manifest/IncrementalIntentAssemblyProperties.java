@@ -5,13 +5,13 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.kubernetes.BulkDeletionLimit;
-import io.selvedge.intent.kubernetes.CachedObject;
+import io.selvedge.intent.kubernetes.CachedKubernetesObject;
 import io.selvedge.intent.kubernetes.IntentCache;
-import io.selvedge.intent.kubernetes.WatchUpdate;
+import io.selvedge.intent.kubernetes.KubernetesWatchUpdate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class IncrementalIntentAssemblyProperties {
     version = 1;
     var kinds = EnumSet.allOf(IntentObjectKind.class);
     cache = new IntentCache(kinds, List.of(), 0, BulkDeletionLimit::none);
-    kinds.forEach(kind -> apply(kind, new WatchUpdate.FullList(version, List.of())));
+    kinds.forEach(kind -> apply(kind, new KubernetesWatchUpdate.FullList(version, List.of())));
     directory = Files.createTempDirectory("incremental");
     file = directory.resolve("good");
     builder = new EffectiveIntentBuilder(file, _ -> List.of());
@@ -199,17 +199,18 @@ class IncrementalIntentAssemblyProperties {
   }
 
   @SuppressWarnings("ReferenceEquality") // a complete assembly creates a new object
-  private static boolean isIncremental(IntentResult.Loaded before, IntentResult.Loaded after) {
+  private static boolean isIncremental(
+      IntentLoadResult.Loaded before, IntentLoadResult.Loaded after) {
     return before.intent().fabric() == after.intent().fabric();
   }
 
-  private void assertStored(IntentResult.Loaded expected) {
-    assertThat(IntentHash.of(new LastGoodObjectsFile(file).read().objects()))
+  private void assertStored(IntentLoadResult.Loaded expected) {
+    assertThat(IntentHash.of(new LastGoodManifestsFile(file).read().objects()))
         .isEqualTo(builder.id(expected.good()));
   }
 
-  private IntentResult.Loaded update() throws IOException {
-    return (IntentResult.Loaded)
+  private IntentLoadResult.Loaded update() throws IOException {
+    return (IntentLoadResult.Loaded)
         builder.update(SOURCE, (IntentSourceReadResult.Snapshot) cache.declared());
   }
 
@@ -388,16 +389,18 @@ class IncrementalIntentAssemblyProperties {
             "apiVersion: %s\nkind: %s\nmetadata: { name: %s, labels: { %s } }\n%s"
                 .formatted(kind.apiVersion(), kind.kindName(), name, labels, body));
     server.put(kind.plural() + "/" + id, declared);
-    apply(kind, new WatchUpdate.Changed(new CachedObject(id, ++version, declared, "")));
+    apply(
+        kind,
+        new KubernetesWatchUpdate.Changed(new CachedKubernetesObject(id, ++version, declared, "")));
   }
 
   private void delete(IntentObjectKind kind, String name) {
     var id = kind.isNamespaced() ? "default/" + name : name;
     server.remove(kind.plural() + "/" + id);
-    apply(kind, new WatchUpdate.Deleted(id, ++version));
+    apply(kind, new KubernetesWatchUpdate.Deleted(id, ++version));
   }
 
-  private void apply(IntentObjectKind kind, WatchUpdate update) {
+  private void apply(IntentObjectKind kind, KubernetesWatchUpdate update) {
     cache.apply(kind, update, Instant.EPOCH);
   }
 }

@@ -4,11 +4,11 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -128,19 +128,19 @@ class IntentAssemblyProperties {
   @Property(tries = 500)
   void acceptedStateIsConsistentAndKeepsUnchangedObjects(@ForAll long seed) {
     var random = new Random(seed);
-    var last = LastGoodObjects.EMPTY;
+    var last = LastGoodManifestObjects.EMPTY;
     for (int edit = 0; edit < EDITS; edit++) {
       var declared = ManifestReader.read("all.yaml", manifests(random));
       var reading = IntentAssembler.assemble("intent", declared, last);
-      if (!(reading instanceof IntentResult.Loaded(var intent, _, var good))) {
+      if (!(reading instanceof IntentLoadResult.Loaded(var intent, _, var good))) {
         assertThat(last.objects()).as("an accepted fabric is never dropped").isEmpty();
         assertThat(reading.errors()).isNotEmpty();
         continue;
       }
       var alone = new IntentSourceReadResult.Snapshot(declarations(good), List.of());
-      assertThat(IntentAssembler.assemble("good", alone, LastGoodObjects.EMPTY))
+      assertThat(IntentAssembler.assemble("good", alone, LastGoodManifestObjects.EMPTY))
           .isInstanceOfSatisfying(
-              IntentResult.Loaded.class, again -> assertThat(again.intent()).isEqualTo(intent));
+              IntentLoadResult.Loaded.class, again -> assertThat(again.intent()).isEqualTo(intent));
       var before = contents(last);
       for (var declaration : declared.declarations()) {
         if (declaration.content().equals(before.get(declaration.key()))) {
@@ -154,11 +154,11 @@ class IntentAssemblyProperties {
   @Property(tries = 100)
   void lastGoodFileSurvivesRoundTrip(@ForAll long seed) throws IOException {
     var declared = ManifestReader.read("all.yaml", manifests(new Random(seed)));
-    var reading = IntentAssembler.assemble("intent", declared, LastGoodObjects.EMPTY);
-    if (reading instanceof IntentResult.Loaded(_, _, var good)) {
+    var reading = IntentAssembler.assemble("intent", declared, LastGoodManifestObjects.EMPTY);
+    if (reading instanceof IntentLoadResult.Loaded(_, _, var good)) {
       var path = Files.createTempFile("kept", "");
       try {
-        var file = new LastGoodObjectsFile(path);
+        var file = new LastGoodManifestsFile(path);
         file.write(good);
         assertThat(contents(file.read().objects())).isEqualTo(contents(good));
         assertThat(file.read().objects().objects().values())
@@ -170,12 +170,12 @@ class IntentAssemblyProperties {
     }
   }
 
-  private static List<DeclaredObject> declarations(LastGoodObjects good) {
+  private static List<DeclaredManifestObject> declarations(LastGoodManifestObjects good) {
     return good.objects().values().stream().toList();
   }
 
-  private static Map<String, Object> contents(LastGoodObjects good) {
+  private static Map<String, Object> contents(LastGoodManifestObjects good) {
     return declarations(good).stream()
-        .collect(Collectors.toMap(DeclaredObject::key, DeclaredObject::content));
+        .collect(Collectors.toMap(DeclaredManifestObject::key, DeclaredManifestObject::content));
   }
 }

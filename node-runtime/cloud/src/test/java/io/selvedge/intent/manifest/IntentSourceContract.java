@@ -5,12 +5,12 @@ package io.selvedge.intent.manifest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.model.ServiceSpec;
 import java.time.Duration;
 import java.util.List;
@@ -92,8 +92,8 @@ public abstract class IntentSourceContract {
    */
   private String pods() {
     if (last() instanceof IntentSourceReadResult.Snapshot whole
-        && IntentAssembler.assemble("intent", whole, LastGoodObjects.EMPTY)
-            instanceof IntentResult.Loaded(var intent, _, _)) {
+        && IntentAssembler.assemble("intent", whole, LastGoodManifestObjects.EMPTY)
+            instanceof IntentLoadResult.Loaded(var intent, _, _)) {
       var service = intent.services().get("default/till");
       return service == null
           ? ""
@@ -117,7 +117,7 @@ public abstract class IntentSourceContract {
   protected static int edges(IntentSourceReadResult declared) {
     return declared instanceof IntentSourceReadResult.Snapshot(var all, var rejected)
             && rejected.isEmpty()
-        ? (int) all.stream().filter(DeclaredObject.OfNode.class::isInstance).count() - 1
+        ? (int) all.stream().filter(DeclaredManifestObject.OfNode.class::isInstance).count() - 1
         : -1;
   }
 }

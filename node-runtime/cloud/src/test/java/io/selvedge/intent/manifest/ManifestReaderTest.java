@@ -4,13 +4,13 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import java.util.List;
 import java.util.stream.Stream;
 import org.assertj.core.api.InstanceOfAssertFactories;
@@ -59,11 +59,11 @@ class ManifestReaderTest {
 
   @Test
   void readsANodeAsKubernetesWritesIt() {
-    var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", NODE));
+    var declared = (DeclaredManifestObject.OfNode) only(ManifestReader.read("a.yaml", NODE));
 
     assertThat(declared.node().name()).isEqualTo("edge1");
     assertThat(declared.node().uid()).isEqualTo("5f0c");
-    assertThat(declared.node().roles()).containsExactly(Role.EDGE);
+    assertThat(declared.node().roles()).containsExactly(NodeRole.EDGE);
     assertThat(declared.node().site()).isEqualTo("plant-a");
     assertThat(declared.node().zone()).isEqualTo("cn-north-1a");
     assertThat(declared.node().region()).isEmpty();
@@ -75,7 +75,8 @@ class ManifestReaderTest {
   @ParameterizedTest
   @ValueSource(strings = {"100.71.0.0/16", "fd71:5e1::/64", "fd71:5e1::/120"})
   void acceptsIpv4OrIpv6FabricCidr(String range) {
-    var declared = (DeclaredObject.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
+    var declared =
+        (DeclaredManifestObject.OfFabric) only(ManifestReader.read("a.yaml", fabric(range)));
     assertThat(declared.fabricCidr())
         .isNotNull()
         .extracting(ValueWithLocation::value)
@@ -106,8 +107,8 @@ class ManifestReaderTest {
   @ValueSource(strings = {"control-plane", "master", "worker", "infra", "etcd", "ingress", "node"})
   void treatsNodeWithOnlyKubernetesRoleAsCloudNode(String role) {
     var text = NODE.replace("kubernetes.io/edge", "kubernetes.io/" + role);
-    var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
-    assertThat(declared.node().roles()).containsExactly(Role.CLOUD);
+    var declared = (DeclaredManifestObject.OfNode) only(ManifestReader.read("a.yaml", text));
+    assertThat(declared.node().roles()).containsExactly(NodeRole.CLOUD);
   }
 
   @Test
@@ -121,9 +122,9 @@ class ManifestReaderTest {
         }
         """;
 
-    var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.json", json));
+    var declared = (DeclaredManifestObject.OfNode) only(ManifestReader.read("a.json", json));
 
-    assertThat(declared.node().roles()).containsExactly(Role.CLOUD, Role.CONNECTOR);
+    assertThat(declared.node().roles()).containsExactly(NodeRole.CLOUD, NodeRole.CONNECTOR);
     assertThat(declared.node().podCidrs()).containsExactly(Cidr.parse("10.244.0.0/24"));
   }
 
@@ -151,7 +152,7 @@ class ManifestReaderTest {
     var read = ManifestReader.read("all.yaml", list + "---\n" + FABRIC);
 
     assertThat(read.declarations())
-        .extracting(DeclaredObject::title)
+        .extracting(DeclaredManifestObject::title)
         .containsExactly("Node edge1", "Community line-1", "Fabric beijing");
     assertThat(read.rejections())
         .singleElement()
@@ -187,7 +188,7 @@ class ManifestReaderTest {
   void acceptsHostNamesAndTrailingCommaInPublicAddresses() {
     String text = NODE.replace("2001:db8::2\"", "Edge1.example.com, \"");
 
-    var declared = (DeclaredObject.OfNode) only(ManifestReader.read("a.yaml", text));
+    var declared = (DeclaredManifestObject.OfNode) only(ManifestReader.read("a.yaml", text));
 
     assertThat(declared.node().publicAddresses()).containsExactly(IpAddress.parse("10.99.2.2"));
     assertThat(declared.hosts()).containsExactly("edge1.example.com");
@@ -198,7 +199,7 @@ class ManifestReaderTest {
     var node = ManifestReader.read("a.yaml", NODE.replace("2001:db8::2", "10.99.2.3:4500"));
     assertThat(node.declarations())
         .singleElement()
-        .asInstanceOf(InstanceOfAssertFactories.type(DeclaredObject.OfNode.class))
+        .asInstanceOf(InstanceOfAssertFactories.type(DeclaredManifestObject.OfNode.class))
         .returns(List.of(IpAddress.parse("10.99.2.2")), it -> it.node().publicAddresses());
     assertThat(node.rejections())
         .singleElement()
@@ -222,7 +223,7 @@ class ManifestReaderTest {
     String text = String.join("---\n", NODE, COMMUNITY, FABRIC, "# nothing\n", LAB);
 
     assertThat(ManifestReader.read("all.yaml", text).declarations())
-        .extracting(DeclaredObject::title)
+        .extracting(DeclaredManifestObject::title)
         .containsExactly("Node edge1", "Community line-1", "Fabric beijing", "Lab demo");
   }
 
@@ -235,7 +236,7 @@ class ManifestReaderTest {
 
     assertThat(parsed.rejections()).isEmpty();
     assertThat(parsed.declarations())
-        .extracting(DeclaredObject::title)
+        .extracting(DeclaredManifestObject::title)
         .containsExactly("Node edge1", "Community all-edge-nodes", "Fabric beijing");
   }
 
@@ -388,10 +389,10 @@ class ManifestReaderTest {
         ManifestReader.read("two.yaml", NODE.replace("plant-a", "a b") + "---\n" + COMMUNITY);
 
     assertThat(parsed.rejections()).extracting(Rejection::key).containsExactly("Node edge1");
-    assertThat(parsed.declarations()).extracting(DeclaredObject::title).hasSize(1);
+    assertThat(parsed.declarations()).extracting(DeclaredManifestObject::title).hasSize(1);
   }
 
-  private static DeclaredObject only(IntentSourceReadResult.Snapshot parsed) {
+  private static DeclaredManifestObject only(IntentSourceReadResult.Snapshot parsed) {
     assertThat(parsed.rejections()).isEqualTo(List.of());
     assertThat(parsed.declarations()).hasSize(1);
     return parsed.declarations().getFirst();

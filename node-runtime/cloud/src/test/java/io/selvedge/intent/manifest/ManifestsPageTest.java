@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.directory.ManifestDirectoryReaderTest;
 import io.selvedge.model.IpAddress;
@@ -46,7 +46,7 @@ class ManifestsPageTest {
         .containsExactly(read().errors().getFirst().toString());
   }
 
-  private IntentResult read() {
+  private IntentLoadResult read() {
     return new ManifestDirectoryReader(directory)
         .read(_ -> List.of(IpAddress.parse("203.0.113.9")));
   }

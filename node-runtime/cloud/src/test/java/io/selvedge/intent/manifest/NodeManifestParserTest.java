@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.Cidr;
 import java.util.List;
@@ -20,7 +20,7 @@ class NodeManifestParserTest {
 
     assertThat(node.declarations())
         .singleElement()
-        .extracting(declared -> ((DeclaredObject.OfNode) declared).node().podCidrs())
+        .extracting(declared -> ((DeclaredManifestObject.OfNode) declared).node().podCidrs())
         .isEqualTo(new TreeSet<>(List.of(Cidr.parse("10.233.4.0/24"), Cidr.parse("fd00:4::/64"))));
   }
 

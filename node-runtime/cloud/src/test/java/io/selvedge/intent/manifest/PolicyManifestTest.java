@@ -4,8 +4,8 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
-import io.selvedge.intent.IntentResult;
+import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.IntentSourceReadResult.Rejection;
 import io.selvedge.intent.ManifestError;
@@ -315,7 +315,7 @@ class PolicyManifestTest {
                 ManifestReader.read("policy", policy(DENY_ALL), fromKubernetes))));
     restart();
     assertThat(effective.accepted())
-        .extracting(DeclaredObject::key)
+        .extracting(DeclaredManifestObject::key)
         .contains("NetworkPolicy shop/p");
 
     var result = effective.update("intent", nodes);
@@ -440,10 +440,10 @@ class PolicyManifestTest {
       objects.remove(random.nextInt(12));
       var all = IntentSourceReadResult.Snapshot.concat(List.copyOf(objects.values()));
 
-      var result = (IntentResult.Loaded) effective.update("intent", all);
+      var result = (IntentLoadResult.Loaded) effective.update("intent", all);
 
       var restarted = new EffectiveIntentBuilder(state.resolve("good"), _ -> List.of());
-      var stored = (IntentResult.Loaded) restarted.stored("intent");
+      var stored = (IntentLoadResult.Loaded) restarted.stored("intent");
       assertThat(result.intent())
           .isEqualTo(ManifestDirectoryReaderTest.loaded(restarted.preview("intent", all)))
           .isEqualTo(stored.intent());
@@ -455,11 +455,11 @@ class PolicyManifestTest {
   void podChangeAltersTheHashAndReusesThePodsOfOtherNodes() throws IOException {
     write("a.yaml", pod("a", "app: a").replace("node1", "node0"));
     var fixed = declared();
-    var results = new ArrayList<IntentResult.Loaded>();
+    var results = new ArrayList<IntentLoadResult.Loaded>();
     for (var labels : List.of("app: b", "app: c")) {
       var pod = ManifestReader.read("b.yaml", pod("b", labels));
       var all = IntentSourceReadResult.Snapshot.concat(List.of(fixed, pod));
-      results.add((IntentResult.Loaded) effective.update("intent", all));
+      results.add((IntentLoadResult.Loaded) effective.update("intent", all));
     }
     var before = results.getFirst();
     var after = results.getLast();
@@ -495,7 +495,7 @@ class PolicyManifestTest {
 
     assertThat(storedAfterRestart().unknown()).isTrue();
     assertThat(effective.accepted())
-        .extracting(DeclaredObject::key)
+        .extracting(DeclaredManifestObject::key)
         .contains("Fabric", "Node node1", "NetworkPolicy shop/p", "Pod default/a")
         .doesNotContain("Pod default/b");
 
@@ -533,7 +533,7 @@ class PolicyManifestTest {
     restart();
 
     assertThat(effective.accepted())
-        .extracting(DeclaredObject::key)
+        .extracting(DeclaredManifestObject::key)
         .containsExactly("NetworkPolicy shop/p");
   }
 

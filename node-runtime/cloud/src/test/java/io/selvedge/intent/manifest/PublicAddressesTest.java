@@ -4,7 +4,7 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.ValueWithLocation;
 import java.util.List;
 import java.util.stream.Stream;
@@ -56,12 +56,12 @@ class PublicAddressesTest {
             "{ apiVersion: v1, kind: Node, metadata: { name: edge1, annotations: { %s: '%s' } } }"
                 .formatted(NodeManifestParser.PUBLIC_ADDRESSES, written));
 
-    var declared = (DeclaredObject.OfNode) read.declarations().getFirst();
+    var declared = (DeclaredManifestObject.OfNode) read.declarations().getFirst();
     assertThat(texts(declared)).containsExactly(expected.split(" "));
     assertThat(read.rejections()).hasSize(rejections);
   }
 
-  private static List<String> texts(DeclaredObject.OfNode declared) {
+  private static List<String> texts(DeclaredManifestObject.OfNode declared) {
     int port = declared.node().publicPort();
     return Stream.concat(
             declared.node().publicAddresses().stream()

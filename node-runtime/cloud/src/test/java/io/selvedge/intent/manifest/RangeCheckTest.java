@@ -10,8 +10,8 @@ import io.selvedge.actors.behavior.InMemoryEntityClient;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.model.Cidr;
@@ -31,8 +31,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that the address ranges of the Fabric, of other clusters and of Calico cannot overlap. */
 class RangeCheckTest {
-  private LastGoodObjects last = LastGoodObjects.EMPTY;
-  private IntentResult.@Nullable Loaded loaded;
+  private LastGoodManifestObjects last = LastGoodManifestObjects.EMPTY;
+  private IntentLoadResult.@Nullable Loaded loaded;
 
   private static String cluster(String name, String cidrs) {
     return """
@@ -131,7 +131,7 @@ class RangeCheckTest {
         .singleElement()
         .asString()
         .contains("10.244.0.0/16 overlaps 10.244.128.0/17 of Fabric beijing");
-    last = LastGoodObjects.EMPTY;
+    last = LastGoodManifestObjects.EMPTY;
     assertThat(assemble(fabric() + pool("10.244.0.0/16", true))).isEmpty();
     assertThat(assemble(fabric() + pool("10.244.0.0/17", false))).isEmpty();
   }
@@ -270,7 +270,7 @@ class RangeCheckTest {
    */
   private List<ManifestError> assemble(String text) {
     var reading = IntentAssembler.assemble("intent", ManifestReader.read("all.yaml", text), last);
-    loaded = (IntentResult.Loaded) reading;
+    loaded = (IntentLoadResult.Loaded) reading;
     last = loaded.good();
     return loaded.validationErrors();
   }

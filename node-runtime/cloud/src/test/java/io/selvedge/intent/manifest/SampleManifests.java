@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import java.util.Collection;
 import java.util.stream.Collectors;
 
@@ -62,7 +62,7 @@ public final class SampleManifests {
   }
 
   /** Returns the stored manifests of some declarations as the text of one file. */
-  static String storedText(Collection<DeclaredObject> declarations) {
+  static String storedText(Collection<DeclaredManifestObject> declarations) {
     return declarations.stream()
         .map(each -> "--- " + each.manifest().text() + "\n")
         .collect(Collectors.joining());

@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
@@ -94,7 +94,7 @@ class ServiceApiTest {
     assertThat(till(loaded(other)).spec().options().otherProxy()).isTrue();
     var read = ManifestReader.read("a.yaml", other).declarations();
     assertThat(ManifestReader.read("b.yaml", SampleManifests.storedText(read)).declarations())
-        .map(DeclaredObject::content)
+        .map(DeclaredManifestObject::content)
         .containsExactly(read.getFirst().content());
   }
 
@@ -267,24 +267,24 @@ class ServiceApiTest {
         .formatted(number, content);
   }
 
-  private static ServiceExposure exposure(IntentResult.Loaded loaded) {
+  private static ServiceExposure exposure(IntentLoadResult.Loaded loaded) {
     return till(loaded).spec().exposure();
   }
 
-  private static ServiceIntent till(IntentResult.Loaded loaded) {
+  private static ServiceIntent till(IntentLoadResult.Loaded loaded) {
     return Objects.requireNonNull(
         loaded.intent().services().get("default/till"), loaded.errors()::toString);
   }
 
-  private static IntentResult.Loaded loaded(String... more) {
+  private static IntentLoadResult.Loaded loaded(String... more) {
     var text = FABRIC + "---\n" + String.join("---\n", more);
     var result =
         IntentAssembler.assemble(
-            "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
-    assertThat(result).isInstanceOf(IntentResult.Loaded.class);
+            "intent", ManifestReader.read("all.yaml", text), LastGoodManifestObjects.EMPTY);
+    assertThat(result).isInstanceOf(IntentLoadResult.Loaded.class);
     assertThat(result.errors())
         .as("a Service that is still served must not fail validation")
         .allMatch(ManifestError::isWarning);
-    return (IntentResult.Loaded) result;
+    return (IntentLoadResult.Loaded) result;
   }
 }

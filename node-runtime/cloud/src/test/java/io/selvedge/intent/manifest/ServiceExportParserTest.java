@@ -4,10 +4,10 @@ package io.selvedge.intent.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpFamily;
@@ -95,9 +95,9 @@ class ServiceExportParserTest {
     var read = ManifestReader.read("a.yaml", dualStackHeadless() + "---\n" + EXPORT);
     var again = ManifestReader.read("b.yaml", SampleManifests.storedText(read.declarations()));
 
-    assertThat(again.declarations().stream().map(DeclaredObject::content).toList())
+    assertThat(again.declarations().stream().map(DeclaredManifestObject::content).toList())
         .hasSize(2)
-        .isEqualTo(read.declarations().stream().map(DeclaredObject::content).toList());
+        .isEqualTo(read.declarations().stream().map(DeclaredManifestObject::content).toList());
   }
 
   @ParameterizedTest
@@ -144,18 +144,18 @@ class ServiceExportParserTest {
     return SERVICE.replace("10.96.0.5", "None\n  ipFamilies: [IPv6, IPv4]");
   }
 
-  private static ServiceExportSettings export(IntentResult.Loaded loaded) {
+  private static ServiceExportSettings export(IntentLoadResult.Loaded loaded) {
     return Objects.requireNonNull(till(loaded).options().export());
   }
 
-  private static ServiceSpec till(IntentResult.Loaded loaded) {
+  private static ServiceSpec till(IntentLoadResult.Loaded loaded) {
     return Objects.requireNonNull(loaded.intent().services().get("default/till")).spec();
   }
 
-  private static IntentResult.Loaded load(String... more) {
+  private static IntentLoadResult.Loaded load(String... more) {
     var text = FABRIC + "---\n" + String.join("---\n", more);
-    return (IntentResult.Loaded)
+    return (IntentLoadResult.Loaded)
         IntentAssembler.assemble(
-            "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
+            "intent", ManifestReader.read("all.yaml", text), LastGoodManifestObjects.EMPTY);
   }
 }

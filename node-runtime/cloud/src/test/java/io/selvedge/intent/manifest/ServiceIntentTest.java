@@ -6,12 +6,12 @@ import static io.selvedge.model.ServiceOptionsBuilder.serviceOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentAssembler;
-import io.selvedge.intent.IntentResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
-import io.selvedge.intent.UnknownReadinessNodeIndex;
+import io.selvedge.intent.UnreachableNodeIndex;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
@@ -197,8 +197,8 @@ class ServiceIntentTest {
 
     assertThat(ManifestReader.read("b.yaml", SampleManifests.storedText(read)).declarations())
         .hasSize(2)
-        .map(DeclaredObject::content)
-        .isEqualTo(read.stream().map(DeclaredObject::content).toList());
+        .map(DeclaredManifestObject::content)
+        .isEqualTo(read.stream().map(DeclaredManifestObject::content).toList());
     assertThat(till(loaded(text)).spec())
         .returns(TrafficDistribution.NEAREST, ServiceSpec::distribution)
         .returns(
@@ -238,7 +238,7 @@ class ServiceIntentTest {
         .startsWith("nodePort 30080 is already used by Service shop/desk");
   }
 
-  private static ServiceIntent till(IntentResult.Loaded loaded) {
+  private static ServiceIntent till(IntentLoadResult.Loaded loaded) {
     return Objects.requireNonNull(
         loaded.intent().services().get("shop/till"), loaded.errors()::toString);
   }
@@ -289,9 +289,8 @@ class ServiceIntentTest {
     var ready = loaded(node("True"));
     var unknown = loaded(node("Unknown"));
 
-    assertThat(new UnknownReadinessNodeIndex().namesIn(ready.good())).isEmpty();
-    assertThat(new UnknownReadinessNodeIndex().namesIn(reloaded(unknown).good()))
-        .containsExactly("lan");
+    assertThat(new UnreachableNodeIndex().namesIn(ready.good())).isEmpty();
+    assertThat(new UnreachableNodeIndex().namesIn(reloaded(unknown).good())).containsExactly("lan");
     assertThat(unknown.intent()).isEqualTo(ready.intent());
   }
 
@@ -309,11 +308,11 @@ class ServiceIntentTest {
   }
 
   /** Writes the accepted objects as manifests and assembles them again. */
-  private static IntentResult.Loaded reloaded(IntentResult.Loaded loaded) {
+  private static IntentLoadResult.Loaded reloaded(IntentLoadResult.Loaded loaded) {
     var text = SampleManifests.storedText(loaded.good().objects().values().stream().toList());
-    return (IntentResult.Loaded)
+    return (IntentLoadResult.Loaded)
         IntentAssembler.assemble(
-            "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
+            "intent", ManifestReader.read("all.yaml", text), LastGoodManifestObjects.EMPTY);
   }
 
   @Test
@@ -409,11 +408,11 @@ class ServiceIntentTest {
             slice("till-1", 8080, pod("till-a", "node1", true)));
     BiFunction<String, IntentAssembler.Cache, Object> till =
         (all, memory) ->
-            ((IntentResult.Loaded)
+            ((IntentLoadResult.Loaded)
                     IntentAssembler.assemble(
                         "intent",
                         ManifestReader.read("all.yaml", all),
-                        LastGoodObjects.EMPTY,
+                        LastGoodManifestObjects.EMPTY,
                         memory))
                 .intent()
                 .services()
@@ -429,12 +428,12 @@ class ServiceIntentTest {
         .isEqualTo(till.apply(changed, new IntentAssembler.Cache()));
   }
 
-  private static IntentResult.Loaded loaded(String... more) {
+  private static IntentLoadResult.Loaded loaded(String... more) {
     var text = SampleManifests.fabricOf(2) + "---\n" + String.join("---\n", more);
     var reading =
         IntentAssembler.assemble(
-            "intent", ManifestReader.read("all.yaml", text), LastGoodObjects.EMPTY);
-    assertThat(reading).isInstanceOf(IntentResult.Loaded.class);
-    return (IntentResult.Loaded) reading;
+            "intent", ManifestReader.read("all.yaml", text), LastGoodManifestObjects.EMPTY);
+    assertThat(reading).isInstanceOf(IntentLoadResult.Loaded.class);
+    return (IntentLoadResult.Loaded) reading;
   }
 }

@@ -19,7 +19,8 @@ class SerializedKubeObjectMapTest {
 
     for (var each : GlobalServiceObjects.of(fixture.till()).entrySet()) {
       for (int i = 0; i < 20; i++) {
-        var key = new ImportObjectKey(each.getKey().kind(), "shop" + i, each.getKey().name());
+        var key =
+            new ServiceImportObjectKey(each.getKey().kind(), "shop" + i, each.getKey().name());
         var object = each.getValue().deepCopy();
         object.withObject("/metadata").put("namespace", key.namespace());
         textBytes += object.toString().length();

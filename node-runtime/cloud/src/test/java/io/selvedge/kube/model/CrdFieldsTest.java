@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.intent.DeclaredObject;
+import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.ManifestReader;
 import java.io.IOException;
@@ -139,7 +139,7 @@ class CrdFieldsTest {
   private static List<Object> effect(ObjectNode manifest) {
     var workloads = new OperatorInputs.AgentPodSettings(manifest.at("/spec/workloads"), 0);
     return List.of(
-        read(manifest).declarations().stream().map(DeclaredObject::content).toList(),
+        read(manifest).declarations().stream().map(DeclaredManifestObject::content).toList(),
         PodTemplates.agent(PodTemplates.EDGE, workloads),
         PodTemplates.agent("cloud-agent", workloads),
         PodTemplates.agent(PodTemplates.CONNECTOR, workloads),

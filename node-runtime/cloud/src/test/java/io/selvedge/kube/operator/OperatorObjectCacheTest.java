@@ -9,14 +9,14 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.Role;
 import java.util.AbstractSet;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -91,9 +91,9 @@ class OperatorObjectCacheTest {
             new TreeMap<>(),
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     var texts = new TreeMap<String, String>();
     objects
@@ -118,7 +118,7 @@ class OperatorObjectCacheTest {
   private void setNode(String name, Map<String, String> labels, String kubeletVersion) {
     var status = Map.of("nodeInfo", Map.of("kubeletVersion", kubeletVersion));
     update(IntentObjectKind.NODE, name, labels, Map.of("status", status));
-    var roles = new TreeSet<>(Set.of(Role.EDGE));
+    var roles = new TreeSet<>(Set.of(NodeRole.EDGE));
     nodes.put(
         name,
         new Intent.NodeIntent(
@@ -131,7 +131,7 @@ class OperatorObjectCacheTest {
             new TreeSet<>(),
             List.of(),
             new TreeSet<>(),
-            CloudToEdgeAccess.PODS_ONLY,
+            CloudToEdgeAccessSettings.PODS_ONLY,
             0));
   }
 

@@ -5,14 +5,14 @@ package io.selvedge.kube.status;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
-import io.selvedge.intent.IntentResult;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.LastGoodObjects;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
 import io.selvedge.node.testing.ObservedFabric;
@@ -112,17 +112,17 @@ final class FakeReportingFabric {
         objects.values().stream().flatMap(each -> each.rejections().stream()).toList());
   }
 
-  IntentResult assemble() {
-    return IntentAssembler.assemble("kubernetes", declared(), LastGoodObjects.EMPTY);
+  IntentLoadResult assemble() {
+    return IntentAssembler.assemble("kubernetes", declared(), LastGoodManifestObjects.EMPTY);
   }
 
   IntentWithErrors desired() {
     return IntentWithErrors.of(declared(), assemble());
   }
 
-  StatusCalculator calculator() {
+  KubeStatusConditionCalculator calculator() {
     var members = Map.of("line-1", List.copyOf(propagatedMembers));
-    return new StatusCalculator(
+    return new KubeStatusConditionCalculator(
         desired(), objects.keySet(), nodes.health().with(List.of(), members));
   }
 

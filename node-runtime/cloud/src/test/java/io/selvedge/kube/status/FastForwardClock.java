@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ControlLoopClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.Semaphore;
@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A clock that advances only when a thread waits. Each wait takes 20 ms of real time. */
-public final class FastForwardClock implements LoopClock {
+public final class FastForwardClock implements ControlLoopClock {
   private final AtomicLong nanos = new AtomicLong();
 
   @Override

@@ -20,7 +20,7 @@ public record HealthConditionsView(String fabric, String fabricMessage, Map<Stri
     for (int node = 4; node < health.nodes().size(); node++) {
       fabric.add("nodes/node" + node, SampleManifests.node(node));
     }
-    var calculator = new StatusCalculator(fabric.desired(), Set.of(), health);
+    var calculator = new KubeStatusConditionCalculator(fabric.desired(), Set.of(), health);
     Function<String, StatusCondition> condition =
         path ->
             Objects.requireNonNull(

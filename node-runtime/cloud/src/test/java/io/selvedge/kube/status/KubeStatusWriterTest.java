@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
-import io.selvedge.kube.control.LoopClock;
+import io.selvedge.kube.control.ControlLoopClock;
 import io.selvedge.node.diagnostics.ApiResponse;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -39,7 +39,7 @@ class KubeStatusWriterTest {
           .getBytes(StandardCharsets.UTF_8);
 
   private final Set<String> requestedPaths = ConcurrentHashMap.newKeySet();
-  private final LoopClock clock = new FastForwardClock();
+  private final ControlLoopClock clock = new FastForwardClock();
   private final HttpServer server;
   @TempDir private Path directory = Path.of("");
   private KubeStatusWriter status;

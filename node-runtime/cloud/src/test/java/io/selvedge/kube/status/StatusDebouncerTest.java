@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthInputs;
+import io.selvedge.node.diagnostics.HealthModelInputs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -129,7 +129,7 @@ class StatusDebouncerTest {
   void doesNotBackOffForRepeatedRejections() {
     for (int i = 0; i < 10; i++) {
       var rejecting =
-          new StatusCalculator(
+          new KubeStatusConditionCalculator(
               fabric
                   .desired()
                   .withRejections(
@@ -148,14 +148,14 @@ class StatusDebouncerTest {
   @Test
   void replacesNotJoinedPromptlyAsHostsJoinOneByOne() {
     var nodes = List.of("node1", "node2", "node3");
-    nodes.forEach(node -> fabric.nodes().mark(node, HealthInputs.Trait.NOT_JOINED));
+    nodes.forEach(node -> fabric.nodes().mark(node, HealthModelInputs.Trait.NOT_JOINED));
     poll();
     advance(Duration.ofSeconds(20));
     for (var node : nodes) {
       poll();
       assertThat(healthCondition().value().message())
           .startsWith("node %s has not joined".formatted(node));
-      fabric.nodes().add(node, node, HealthInputs.Trait.EDGE, "node0");
+      fabric.nodes().add(node, node, HealthModelInputs.Trait.EDGE, "node0");
       fabric.makeUnresponsive(node);
       advance(Duration.ofSeconds(10));
     }
@@ -192,7 +192,7 @@ class StatusDebouncerTest {
         fabric.nodes().switchOff("node3");
       }
       if (second == 60 && noticed) {
-        fabric.nodes().mark("node3", HealthInputs.Trait.KUBELET_UNREACHABLE);
+        fabric.nodes().mark("node3", HealthModelInputs.Trait.KUBELET_UNREACHABLE);
       }
       for (var change :
           debouncer.dueChanges(List.of(object), fabric.calculator()::of, now, now).changes()) {

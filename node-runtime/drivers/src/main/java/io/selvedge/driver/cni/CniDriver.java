@@ -3,14 +3,14 @@
 package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.Conflist;
-import io.selvedge.plan.HostResource;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.CniConflist;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * Reconciles the file {@code 10-selvedge.conflist} in the container runtime's CNI configuration
  * directory.
  */
-public final class CniDriver implements Driver<Conflist> {
+public final class CniDriver implements HostConfigDriver<CniConflist> {
   /** The name of Selvedge's conflist file in the CNI configuration directory. */
   public static final String FILE = "10-selvedge.conflist";
 
@@ -37,7 +37,7 @@ public final class CniDriver implements Driver<Conflist> {
    * script has unexpected content. It matches no planned resource, so reconciliation rewrites the
    * files.
    */
-  private static final HostResource ALTERED = new UnreadableHostResource("conflist altered");
+  private static final HostNetworkResource ALTERED = new UnreadableHostResource("conflist altered");
 
   /** Matches the file names that a container runtime loads from the CNI configuration directory. */
   private static final Pattern CONFIG_FILE_NAME = Pattern.compile("[^.].*\\.(conf|conflist|json)");
@@ -89,7 +89,7 @@ public final class CniDriver implements Driver<Conflist> {
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     if (!Files.exists(file)) {
       return List.of();
     }
@@ -116,7 +116,8 @@ public final class CniDriver implements Driver<Conflist> {
     }
     var name = files.getFirst().getFileName().toString();
     var rename =
-        Texts.join(" && ", files, each -> "mv %s %<s.disabled".formatted(Texts.shellWord(each)));
+        TextFormatting.join(
+            " && ", files, each -> "mv %s %<s.disabled".formatted(TextFormatting.shellWord(each)));
     return Problem.error(
             "the CNI configuration %s overrides Selvedge's".formatted(name),
             name.contains("multus")
@@ -162,7 +163,7 @@ public final class CniDriver implements Driver<Conflist> {
    * Describes pods whose addresses are outside the node's current pod CIDRs, or returns null.
    * Running pods retain their addresses when the node's CIDRs change.
    */
-  private @Nullable Problem stalePods(Conflist current) throws IOException {
+  private @Nullable Problem stalePods(CniConflist current) throws IOException {
     var leases = scripts.ipamDir().resolve(current.name());
     if (!Files.isDirectory(leases)) {
       return null;
@@ -180,7 +181,7 @@ public final class CniDriver implements Driver<Conflist> {
           ? null
           : Problem.error(
               "%d pods have addresses from a previous pod CIDR".formatted(stalePods.size()),
-              "restart them (%s)".formatted(Texts.first(stalePods, MAX_LISTED_PODS)));
+              "restart them (%s)".formatted(TextFormatting.first(stalePods, MAX_LISTED_PODS)));
     }
   }
 
@@ -194,7 +195,7 @@ public final class CniDriver implements Driver<Conflist> {
   }
 
   @Override
-  public void apply(HostResourceDiff<Conflist> diff) throws IOException {
+  public void apply(HostResourceDiff<CniConflist> diff) throws IOException {
     if (diff.add().size() > 1) {
       throw new IllegalArgumentException(
           "a node can have only one conflist, but the diff adds " + diff.add());

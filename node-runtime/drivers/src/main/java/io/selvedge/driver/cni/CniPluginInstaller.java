@@ -3,9 +3,9 @@
 package io.selvedge.driver.cni;
 
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.PodAttachmentSource;
+import io.selvedge.driver.BridgePortPodResolver;
 import io.selvedge.file.BoundedFileReader;
-import io.selvedge.file.Resources;
+import io.selvedge.file.ClasspathResources;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -152,10 +152,10 @@ record CniPluginInstaller(@Nullable Path binDir, Path ipamDir, @Nullable Path so
   }
 
   private String script(String name) {
-    var text = Resources.text(CniPluginInstaller.class, name);
+    var text = ClasspathResources.text(CniPluginInstaller.class, name);
     return name.equals(IPAM)
         ? text.replace("MEMORY", quoted(HostNetworkSettings.NETWORK + ".released"))
-        : text.replace("DIRECTORY", quoted(PodAttachmentSource.DIRECTORY));
+        : text.replace("DIRECTORY", quoted(BridgePortPodResolver.DIRECTORY));
   }
 
   private String quoted(String directory) {

@@ -4,7 +4,7 @@ package io.selvedge.driver.cni;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.Conflist;
+import io.selvedge.plan.CniConflist;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,7 +23,7 @@ final class ConflistJson {
   private ConflistJson() {}
 
   /** Renders the list, followed by the plugins that other programs have chained to it. */
-  static String render(Conflist conflist, CniPluginInstaller scripts, List<Object> chained)
+  static String render(CniConflist conflist, CniPluginInstaller scripts, List<Object> chained)
       throws IOException {
     // A pod gets one address from each range set, taken from the first range with a free
     // address.
@@ -107,7 +107,7 @@ final class ConflistJson {
   }
 
   /** Parses a conflist. Returns empty unless {@link #render} would produce the same JSON value. */
-  static Optional<Conflist> parse(String text, CniPluginInstaller scripts) {
+  static Optional<CniConflist> parse(String text, CniPluginInstaller scripts) {
     try {
       var list = JSON.std.mapFrom(text);
       if (list != null
@@ -125,7 +125,7 @@ final class ConflistJson {
           }
         }
         var name = String.valueOf(list.get("name"));
-        var read = new Conflist(name, String.valueOf(bridge.get("bridge")), mtu, cidrs);
+        var read = new CniConflist(name, String.valueOf(bridge.get("bridge")), mtu, cidrs);
         return Optional.of(read).filter(each -> rendersAs(each, scripts, text));
       }
     } catch (IOException | IllegalArgumentException | NoSuchElementException broken) {
@@ -148,7 +148,7 @@ final class ConflistJson {
     return range;
   }
 
-  private static boolean rendersAs(Conflist conflist, CniPluginInstaller scripts, String text) {
+  private static boolean rendersAs(CniConflist conflist, CniPluginInstaller scripts, String text) {
     try {
       return read(render(conflist, scripts, chainedPlugins(text))).equals(read(text));
     } catch (IOException unprintable) {

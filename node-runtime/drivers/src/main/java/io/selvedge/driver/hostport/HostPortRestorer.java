@@ -9,7 +9,7 @@ import io.selvedge.driver.nft.LegacyIptables;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.driver.pods.CniCachePodLister;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.service.RunningPod;
 import java.io.IOException;
@@ -167,7 +167,7 @@ public final class HostPortRestorer {
         : Problem.error(
                 "the hostPort rules of %d pods were deleted and cannot be restored"
                     .formatted(failed.size()),
-                "delete these pods: " + Texts.first(failed, MAX_LISTED_PODS))
+                "delete these pods: " + TextFormatting.first(failed, MAX_LISTED_PODS))
             .withDetails(reason);
   }
 

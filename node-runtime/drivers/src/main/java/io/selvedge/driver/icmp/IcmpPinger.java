@@ -33,7 +33,7 @@ public interface IcmpPinger extends Executor {
    * @param timeoutMillis the time after which a request is lost, at most one minute
    */
   record PingSeries(
-      EchoRequestFormat format,
+      IcmpEchoRequestFormat format,
       List<IpAddress> targets,
       long rounds,
       int periodMillis,
@@ -137,7 +137,7 @@ public interface IcmpPinger extends Executor {
    * address does not exist.
    */
   default SortedSet<IpAddress> responders(
-      EchoRequestFormat format, Collection<IpAddress> targets, int attempts, int timeoutMillis)
+      IcmpEchoRequestFormat format, Collection<IpAddress> targets, int attempts, int timeoutMillis)
       throws InterruptedIOException {
     var unresponsive = new TreeSet<>(targets);
     var responders = new TreeSet<IpAddress>();

@@ -13,11 +13,12 @@ import io.selvedge.driver.CommandRunner;
 public record SocketPinger(CommandRunner namespace) implements IcmpPinger {
   @Override
   public Runnable start(PingSeries series, int delayMillis, EchoListener listener) {
-    return EchoEventLoop.shared().start(new EchoSession(namespace, series, delayMillis, listener));
+    return IcmpEchoEventLoop.shared()
+        .start(new IcmpEchoSession(namespace, series, delayMillis, listener));
   }
 
   @Override
   public void execute(Runnable task) {
-    EchoEventLoop.shared().execute(task);
+    IcmpEchoEventLoop.shared().execute(task);
   }
 }

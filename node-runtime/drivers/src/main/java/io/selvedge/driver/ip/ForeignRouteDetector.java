@@ -4,7 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.IpResource.PodBridge;
+import io.selvedge.plan.KernelIpResource.PodBridge;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,10 @@ final class ForeignRouteDetector {
    * @param routes the routes of the main table
    */
   static @Nullable Problem firstConflict(
-      PodBridge pods, List<IpObject> rules, List<IpObject> routes, boolean v6) {
+      PodBridge pods,
+      List<IpCommandJsonObject> rules,
+      List<IpCommandJsonObject> routes,
+      boolean v6) {
     var clusters =
         routes.stream()
             .filter(route -> isManaged(route) && route.is("type", "unreachable"))
@@ -34,7 +37,7 @@ final class ForeignRouteDetector {
     // addresses to its own device, and the kernel adds a route for each IPv6 address.
     var gateways = podCidrs.stream().map(each -> each.gateway().asCidr()).toList();
     var ip = v6 ? "ip -6" : "ip";
-    var jumps = new ForeignRuleBypassPlanner(rules, v6);
+    var jumps = new ForeignIpRuleBypassPlanner(rules, v6);
     var byRule =
         rules.stream()
             .filter(rule -> !isManaged(rule) && jumps.isReached(rule))
@@ -62,14 +65,14 @@ final class ForeignRouteDetector {
   }
 
   /** Distinguishes a rule from others of the same priority. */
-  private static String selector(IpObject rule, boolean v6) {
+  private static String selector(IpCommandJsonObject rule, boolean v6) {
     return rule.text("dst").isEmpty()
         ? "from " + rule.cidr("src", v6)
         : "to " + rule.cidr("dst", v6);
   }
 
-  private static boolean isManaged(IpObject entry) {
-    return entry.is("protocol", Integer.toString(IpBatch.PROTOCOL));
+  private static boolean isManaged(IpCommandJsonObject entry) {
+    return entry.is("protocol", Integer.toString(IpCommandBatch.PROTOCOL));
   }
 
   /**
@@ -78,7 +81,7 @@ final class ForeignRouteDetector {
    * probes, whose failure reveals the problem.
    */
   private static boolean matchesSubset(
-      IpObject entry, String side, List<Cidr> prefixes, boolean v6) {
+      IpCommandJsonObject entry, String side, List<Cidr> prefixes, boolean v6) {
     var value = entry.text(side);
     if (value.isEmpty() || value.equals("all")) {
       return false;

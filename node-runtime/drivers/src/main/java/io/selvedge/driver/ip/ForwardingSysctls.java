@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.plan.IpResource.DeviceForwarding;
+import io.selvedge.plan.KernelIpResource.DeviceForwarding;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;

@@ -5,11 +5,11 @@ package io.selvedge.driver.ip;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.OverlayDevice;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.IpResource.Rule;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.OverlayDevice;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.KernelIpResource.Rule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses the JSON output of {@code ip -j} and extracts the resources that Selvedge manages. */
 final class IpJsonParser {
   private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
-  private static final String PROTOCOL = "" + IpBatch.PROTOCOL;
+  private static final String PROTOCOL = "" + IpCommandBatch.PROTOCOL;
   private static final Pattern TABLE_NUMBER = Pattern.compile("[0-9]+");
   private static final int DEFAULT_METRIC_V6 = 1024;
 
@@ -49,19 +49,19 @@ final class IpJsonParser {
     return Files.exists(IPV6);
   }
 
-  static List<IpObject> objects(String json) throws IOException {
+  static List<IpCommandJsonObject> objects(String json) throws IOException {
     if (json.isBlank()) {
       return List.of();
     }
     var renamed = ENCAP_DESTINATION.matcher(json).replaceAll("$1\"encap-dst\":");
-    return PARSER.listFrom(renamed).stream().map(IpObject::of).toList();
+    return PARSER.listFrom(renamed).stream().map(IpCommandJsonObject::of).toList();
   }
 
   /**
    * Returns the managed devices that are up and the addresses of all managed devices, from {@code
    * ip -j -d address show}.
    */
-  static Stream<IpResource> devices(List<IpObject> links) {
+  static Stream<KernelIpResource> devices(List<IpCommandJsonObject> links) {
     return links.stream()
         .filter(IpJsonParser::isManaged)
         .flatMap(link -> {
@@ -71,7 +71,7 @@ final class IpJsonParser {
                 .filter(each ->
                     each.name().equals(name) && isUp(link) && link.number("mtu") == each.mtu());
           }
-          var device = Stream.<IpResource>of(new IpResource.FabricDevice(name));
+          var device = Stream.<KernelIpResource>of(new KernelIpResource.FabricDevice(name));
           var addresses =
               addresses(link, Set.of("global", "host")).flatMap(entry -> address(entry, name));
           return Stream.concat(isUp(link) ? device : Stream.of(), addresses);
@@ -82,9 +82,9 @@ final class IpJsonParser {
    * Returns the pod bridge, provided that it is up and each of its global addresses is the gateway
    * address of its prefix.
    */
-  static Stream<IpResource.PodBridge> podBridges(List<IpObject> links) {
+  static Stream<KernelIpResource.PodBridge> podBridges(List<IpCommandJsonObject> links) {
     return links.stream()
-        .filter(link -> link.is("ifalias", IpDriver.PODS_ALIAS) && isUp(link))
+        .filter(link -> link.is("ifalias", IpCommandDriver.PODS_ALIAS) && isUp(link))
         .flatMap(link -> {
           var cidrs = new TreeSet<Cidr>();
           for (var entry : globalAddresses(link).toList()) {
@@ -96,7 +96,7 @@ final class IpJsonParser {
           }
           return cidrs.isEmpty()
               ? Stream.of()
-              : Stream.of(new IpResource.PodBridge(link.text("ifname"), cidrs));
+              : Stream.of(new KernelIpResource.PodBridge(link.text("ifname"), cidrs));
         });
   }
 
@@ -104,16 +104,16 @@ final class IpJsonParser {
    * Returns whether a bridge with the planned name belongs to another network: it lacks Selvedge's
    * alias and has an address that is not a planned gateway.
    */
-  static boolean isForeignBridge(List<IpObject> links, IpResource.PodBridge pods) {
+  static boolean isForeignBridge(List<IpCommandJsonObject> links, KernelIpResource.PodBridge pods) {
     return links.stream()
         .filter(link -> link.is("ifname", pods.name()))
-        .filter(link -> !link.is("ifalias", IpDriver.PODS_ALIAS))
+        .filter(link -> !link.is("ifalias", IpCommandDriver.PODS_ALIAS))
         .flatMap(IpJsonParser::globalAddresses)
         .map(IpJsonParser::gatewayOf)
         .anyMatch(cidr -> cidr == null || !pods.podCidrs().contains(cidr));
   }
 
-  private static @Nullable Cidr gatewayOf(IpObject entry) {
+  private static @Nullable Cidr gatewayOf(IpCommandJsonObject entry) {
     var address = IpAddress.parse(entry.text("local"));
     var cidr = Cidr.of(address, (int) entry.number("prefixlen"));
     return cidr.gateway().equals(address) ? cidr : null;
@@ -123,13 +123,13 @@ final class IpJsonParser {
    * Returns the probe pod, the network namespace that answers health probes, if both ends of its
    * veth are up. Its pod CIDRs are read from the interface alias.
    */
-  static Stream<IpResource.ProbeNetns> probePods(List<IpObject> links) {
+  static Stream<KernelIpResource.ProbeNetns> probePods(List<IpCommandJsonObject> links) {
     return links.stream()
         .filter(link ->
             link.text("ifalias").startsWith(ProbePodNamespace.ALIAS_PREFIX)
                 && link.list("flags").contains("LOWER_UP"))
         .map(link ->
-            new IpResource.ProbeNetns(
+            new KernelIpResource.ProbeNetns(
                 link.text("master"),
                 cidrs(link.text("ifalias").substring(ProbePodNamespace.ALIAS_PREFIX.length()))));
   }
@@ -146,16 +146,16 @@ final class IpJsonParser {
    * Returns the veths that are up but not attached to any bridge. Veths with a global address are
    * excluded, because other CNI plugins create such routed veths on purpose.
    */
-  static List<Veth> detachedVeths(List<IpObject> links) {
+  static List<Veth> detachedVeths(List<IpCommandJsonObject> links) {
     return veths(links.stream().filter(link -> !link.has("master")));
   }
 
   /** Returns the veths that are attached to a bridge other than the given bridge. */
-  static List<Veth> vethsOnOtherBridges(String bridge, List<IpObject> links) {
+  static List<Veth> vethsOnOtherBridges(String bridge, List<IpCommandJsonObject> links) {
     return veths(links.stream().filter(link -> link.has("master") && !link.is("master", bridge)));
   }
 
-  private static List<Veth> veths(Stream<IpObject> links) {
+  private static List<Veth> veths(Stream<IpCommandJsonObject> links) {
     return links
         .filter(link ->
             link.text("ifname").startsWith("veth")
@@ -168,7 +168,7 @@ final class IpJsonParser {
   }
 
   /** Returns the names of network namespaces keyed by ID, from {@code ip -j netns list-id}. */
-  static Map<Long, String> namespaces(List<IpObject> ids) {
+  static Map<Long, String> namespaces(List<IpCommandJsonObject> ids) {
     return ids.stream()
         .filter(each -> each.has("name"))
         .collect(
@@ -177,7 +177,7 @@ final class IpJsonParser {
   }
 
   /** Returns the global addresses of the device with the given interface index. */
-  static Stream<IpAddress> addressesOf(List<IpObject> links, long index) {
+  static Stream<IpAddress> addressesOf(List<IpCommandJsonObject> links, long index) {
     return links.stream()
         .filter(link -> link.number("ifindex") == index)
         .flatMap(IpJsonParser::globalAddresses)
@@ -188,7 +188,7 @@ final class IpJsonParser {
    * Returns the global addresses of every bridge, such as {@code 10.42.1.1/24}, keyed by bridge
    * name.
    */
-  static Map<String, List<String>> bridges(List<IpObject> links) {
+  static Map<String, List<String>> bridges(List<IpCommandJsonObject> links) {
     return links.stream()
         .filter(link -> kind(link).equals("bridge"))
         .collect(
@@ -201,13 +201,14 @@ final class IpJsonParser {
                         .toList()));
   }
 
-  private static Stream<IpObject> globalAddresses(IpObject link) {
+  private static Stream<IpCommandJsonObject> globalAddresses(IpCommandJsonObject link) {
     return addresses(link, Set.of("global"));
   }
 
-  private static Stream<IpObject> addresses(IpObject link, Set<String> scopes) {
+  private static Stream<IpCommandJsonObject> addresses(
+      IpCommandJsonObject link, Set<String> scopes) {
     return link.list("addr_info").stream()
-        .map(IpObject::of)
+        .map(IpCommandJsonObject::of)
         .filter(entry -> scopes.contains(entry.text("scope")));
   }
 
@@ -218,14 +219,14 @@ final class IpJsonParser {
   }
 
   /** Returns the unicast and unreachable routes, from {@code ip -j -d route show table all}. */
-  static Stream<Route> routes(List<IpObject> routes) {
+  static Stream<Route> routes(List<IpCommandJsonObject> routes) {
     return routes.stream()
         .filter(route ->
             table(route) > 0 && Set.of("unicast", "unreachable").contains(route.text("type")))
         .map(IpJsonParser::route);
   }
 
-  private static Route route(IpObject route) {
+  private static Route route(IpCommandJsonObject route) {
     boolean v6 = route.has("pref");
     long metric = route.number("metric");
     var encap = encapsulation(route);
@@ -242,51 +243,51 @@ final class IpJsonParser {
             encap,
             "src",
             source ->
-                new IpResource.Encapsulation(
+                new KernelIpResource.Encapsulation(
                     IpAddress.parse(source), IpAddress.parse(outerDestination(route)))));
   }
 
   /** Returns the table of a route or rule, or 0 if it has none or the host has named it. */
-  private static int table(IpObject entry) {
+  private static int table(IpCommandJsonObject entry) {
     var table = entry.text("table");
     return table.equals("main")
-        ? IpResource.MAIN_TABLE
+        ? KernelIpResource.MAIN_TABLE
         : TABLE_NUMBER.matcher(table).matches() ? Integer.parseUnsignedInt(table) : 0;
   }
 
-  private static int tos(IpObject entry) {
+  private static int tos(IpCommandJsonObject entry) {
     return (int) Math.max(0, entry.number("tos"));
   }
 
   private static <T> @Nullable T optional(
-      IpObject object, String name, Function<String, T> parser) {
+      IpCommandJsonObject object, String name, Function<String, T> parser) {
     return object.has(name) ? parser.apply(object.text(name)) : null;
   }
 
   /** Returns the encapsulation of a route. Newer versions of ip(8) print it as an object. */
-  private static IpObject encapsulation(IpObject route) {
+  private static IpCommandJsonObject encapsulation(IpCommandJsonObject route) {
     return route.fields().get("encap") instanceof String ? route : route.object("encap");
   }
 
-  private static String outerDestination(IpObject route) {
+  private static String outerDestination(IpCommandJsonObject route) {
     return encapsulation(route).text(route.has("encap-dst") ? "encap-dst" : "dst");
   }
 
   /** Returns the managed routing rules, from {@code ip -j -d rule show} for one address family. */
-  static Stream<IpResource> rules(List<IpObject> rules, boolean v6) {
+  static Stream<KernelIpResource> rules(List<IpCommandJsonObject> rules, boolean v6) {
     return Stream.concat(
         rules.stream()
             .filter(IpJsonParser::isManagedRule)
             .filter(rule -> table(rule) > 0 || rule.is("action", "unreachable"))
             .map(rule -> rule(rule, v6)),
-        new ForeignRuleBypassPlanner(rules, v6).precedences());
+        new ForeignIpRuleBypassPlanner(rules, v6).precedences());
   }
 
-  static boolean isManagedRule(IpObject rule) {
+  static boolean isManagedRule(IpCommandJsonObject rule) {
     return rule.is("protocol", PROTOCOL);
   }
 
-  private static Rule rule(IpObject rule, boolean v6) {
+  private static Rule rule(IpCommandJsonObject rule, boolean v6) {
     return new Rule(
         v6,
         rule.is("src", "all") ? null : rule.cidr("src", v6),
@@ -305,7 +306,7 @@ final class IpJsonParser {
    *
    * @param routes the output of {@code ip -j route show table 219} for one address family
    */
-  static List<String> overridingRoutes(List<IpObject> routes, boolean v6) {
+  static List<String> overridingRoutes(List<IpCommandJsonObject> routes, boolean v6) {
     var managed =
         routes.stream()
             .filter(route -> route.is("protocol", PROTOCOL))
@@ -318,7 +319,9 @@ final class IpJsonParser {
         var device = route.text("dev"); // empty for blackhole and multipath routes
         foreign.put(
             other.to,
-            device.isEmpty() ? "" + other.to : other.to + " dev " + Texts.shellWord(device));
+            device.isEmpty()
+                ? "" + other.to
+                : other.to + " dev " + TextFormatting.shellWord(device));
       }
     }
     return List.copyOf(foreign.values());
@@ -329,7 +332,7 @@ final class IpJsonParser {
    * metric breaks a tie.
    */
   private record RoutePrecedence(Cidr to, long metric) {
-    static RoutePrecedence of(IpObject route, boolean v6) {
+    static RoutePrecedence of(IpCommandJsonObject route, boolean v6) {
       return new RoutePrecedence(route.cidr("dst", v6), route.number("metric"));
     }
 
@@ -342,20 +345,20 @@ final class IpJsonParser {
     }
   }
 
-  private static int mtu(IpObject route) {
+  private static int mtu(IpCommandJsonObject route) {
     return route.list("metrics").stream()
-        .map(IpObject::of)
+        .map(IpCommandJsonObject::of)
         .filter(metric -> metric.has("mtu"))
         .mapToInt(metric -> (int) metric.number("mtu"))
         .findFirst()
         .orElse(0);
   }
 
-  static boolean isUp(IpObject link) {
+  static boolean isUp(IpCommandJsonObject link) {
     return hasFlag(link, "UP");
   }
 
-  static boolean hasFlag(IpObject link, String flag) {
+  static boolean hasFlag(IpCommandJsonObject link, String flag) {
     return link.list("flags").contains(flag);
   }
 
@@ -363,27 +366,27 @@ final class IpJsonParser {
    * Returns whether a link is up but its bridge port is disabled, so that the bridge forwards none
    * of its traffic.
    */
-  static boolean isDisabledPort(IpObject link) {
+  static boolean isDisabledPort(IpCommandJsonObject link) {
     return link.is("operstate", "UP")
         && link.object("linkinfo").object("info_slave_data").is("state", "disabled");
   }
 
-  static boolean hasLinkLocal(IpObject link) {
+  static boolean hasLinkLocal(IpCommandJsonObject link) {
     return addresses(link, Set.of("link")).anyMatch(entry -> entry.is("family", "inet6"));
   }
 
-  static String kind(IpObject link) {
+  static String kind(IpCommandJsonObject link) {
     return link.object("linkinfo").text("info_kind");
   }
 
-  private static boolean isManaged(IpObject link) {
-    return link.is("ifalias", IpBatch.ALIAS);
+  private static boolean isManaged(IpCommandJsonObject link) {
+    return link.is("ifalias", IpCommandBatch.ALIAS);
   }
 
-  private static Stream<IpResource> address(IpObject entry, String device) {
+  private static Stream<KernelIpResource> address(IpCommandJsonObject entry, String device) {
     var address = IpAddress.parse(entry.text("local"));
     return entry.number("prefixlen") == address.bits()
-        ? Stream.of(new IpResource.Address(address, device))
+        ? Stream.of(new KernelIpResource.Address(address, device))
         : Stream.of();
   }
 }

@@ -5,8 +5,8 @@ package io.selvedge.driver.ip;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.PodBridge;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.PodBridge;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +24,10 @@ import java.util.stream.Stream;
  * @param v6 whether the fabric uses IPv6
  */
 record LinkMisconfigDetector(
-    List<IpObject> links, List<IpObject> routes, Map<String, String> values, boolean v6) {
+    List<IpCommandJsonObject> links,
+    List<IpCommandJsonObject> routes,
+    Map<String, String> values,
+    boolean v6) {
   private static final Set<String> TUNNEL_KINDS = Set.of("tun", "xfrm");
 
   /** Returns the names of the sysctls that are checked for a device. */
@@ -36,11 +39,11 @@ record LinkMisconfigDetector(
    * Returns the sysctl assignments that enable IPv6 on every device to which the diff adds an IPv6
    * address. They must be written before the addresses are added.
    */
-  static List<String> ipv6Sysctls(HostResourceDiff<IpResource> diff) {
+  static List<String> ipv6Sysctls(HostResourceDiff<KernelIpResource> diff) {
     return diff.add().stream()
         .flatMap(planned ->
             switch (planned.resource()) {
-              case IpResource.Address(var address, var device) when address.isV6() ->
+              case KernelIpResource.Address(var address, var device) when address.isV6() ->
                   Stream.of(device);
               case PodBridge(var name, var pods) when pods.stream().anyMatch(Cidr::isV6) ->
                   Stream.of(name);
@@ -75,7 +78,7 @@ record LinkMisconfigDetector(
    * They must run before addresses are added, because a device with a small MTU rejects IPv6
    * addresses.
    */
-  static List<String> linkFixes(List<IpObject> links, String device) {
+  static List<String> linkFixes(List<IpCommandJsonObject> links, String device) {
     var lines = new ArrayList<String>();
     if (tunnel(links, device)
         .anyMatch(link ->
@@ -147,15 +150,18 @@ record LinkMisconfigDetector(
         : Stream.of(name + "=" + value);
   }
 
-  private static Stream<IpObject> tunnel(List<IpObject> links, String device) {
+  private static Stream<IpCommandJsonObject> tunnel(
+      List<IpCommandJsonObject> links, String device) {
     return links.stream()
         .filter(
             link -> link.is("ifname", device) && TUNNEL_KINDS.contains(IpJsonParser.kind(link)));
   }
 
-  private static Stream<IpObject> bridge(List<IpObject> links, String device) {
+  private static Stream<IpCommandJsonObject> bridge(
+      List<IpCommandJsonObject> links, String device) {
     return links.stream()
-        .filter(link -> link.is("ifname", device) && link.is("ifalias", IpDriver.PODS_ALIAS));
+        .filter(
+            link -> link.is("ifname", device) && link.is("ifalias", IpCommandDriver.PODS_ALIAS));
   }
 
   private boolean isRouted(Cidr pods, String device) {

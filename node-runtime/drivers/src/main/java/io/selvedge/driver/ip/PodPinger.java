@@ -4,7 +4,7 @@ package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.PortTester;
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.model.IpAddress;
@@ -37,7 +37,7 @@ public record PodPinger(CommandRunner host, ProbePodNamespace probe) implements 
    */
   public List<Double> send(@Nullable IpAddress source, IpAddress to, int count, int timeoutMillis)
       throws IOException {
-    var format = EchoRequestFormat.of(source, EchoRequestFormat.USUAL_PAYLOAD_BYTES);
+    var format = IcmpEchoRequestFormat.of(source, IcmpEchoRequestFormat.USUAL_PAYLOAD_BYTES);
     return new SocketPinger(source == null ? probe.inside() : host)
             .send(
                 new IcmpPinger.PingSeries(

@@ -7,8 +7,8 @@ import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.netlink.NetlinkRequest;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.IpResource.ProbeNetns;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.KernelIpResource.ProbeNetns;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,7 +110,7 @@ public record ProbePodNamespace(CommandRunner commands, String name) {
       // CIDR of each family sets the final default route.
     }
     batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
-    var cidrs = Texts.join(",", pod.podCidrs());
+    var cidrs = TextFormatting.join(",", pod.podCidrs());
     batch(
         List.of("ip", "-batch", "-"),
         "link set dev " + VETH_NAME + " alias " + ALIAS_PREFIX + cidrs);

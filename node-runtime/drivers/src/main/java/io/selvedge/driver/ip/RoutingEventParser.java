@@ -171,7 +171,7 @@ final class RoutingEventParser {
     var route = message.skip(ROUTE_HEADER_BYTES);
     int table = route.get(TABLE).nativeNumber(0);
     int protocol = Byte.toUnsignedInt(message.body().get(1));
-    boolean own = protocol == IpBatch.PROTOCOL;
+    boolean own = protocol == IpCommandBatch.PROTOCOL;
     boolean deleted = message.type() == DELETE_ROUTE;
     boolean onManagedDevice = indexes.contains(route.get(RTA_OIF).nativeNumber(0));
     if (deleted || !onManagedDevice || !(own || listener.isDaemonTable(table))) {
@@ -191,7 +191,7 @@ final class RoutingEventParser {
       listener.onLoss(rule.get(TABLE).nativeNumber(0));
       return true;
     }
-    boolean foreign = rule.get(FRA_PROTOCOL).number() != IpBatch.PROTOCOL;
+    boolean foreign = rule.get(FRA_PROTOCOL).number() != IpCommandBatch.PROTOCOL;
     if (foreign) {
       listener.onForeignRule();
     }

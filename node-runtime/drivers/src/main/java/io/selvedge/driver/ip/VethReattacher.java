@@ -3,10 +3,10 @@
 package io.selvedge.driver.ip;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.IpResource.PodBridge;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.KernelIpResource.PodBridge;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ record VethReattacher(CommandRunner commands) {
    *
    * @param links the output of {@code ip -j -d address show}
    */
-  Map<String, String> find(PodBridge bridge, List<IpObject> links) throws IOException {
+  Map<String, String> find(PodBridge bridge, List<IpCommandJsonObject> links) throws IOException {
     return managedVeths(bridge, IpJsonParser.detachedVeths(links));
   }
 
@@ -35,7 +35,8 @@ record VethReattacher(CommandRunner commands) {
    * Describes pods whose veth is attached to a different bridge, or returns null if there are none.
    * Selvedge reports such a change but does not undo it.
    */
-  @Nullable Problem describeMisattached(PodBridge bridge, List<IpObject> links) throws IOException {
+  @Nullable Problem describeMisattached(PodBridge bridge, List<IpCommandJsonObject> links)
+      throws IOException {
     var veths =
         managedVeths(bridge, IpJsonParser.vethsOnOtherBridges(bridge.name(), links)).keySet();
     return veths.isEmpty()
@@ -43,10 +44,10 @@ record VethReattacher(CommandRunner commands) {
         : Problem.error(
             "%d pods are attached to a bridge other than %s".formatted(veths.size(), bridge.name()),
             "run: "
-                + Texts.join(
+                + TextFormatting.join(
                     " && ",
                     veths,
-                    each -> "ip link set %s nomaster".formatted(Texts.shellWord(each))));
+                    each -> "ip link set %s nomaster".formatted(TextFormatting.shellWord(each))));
   }
 
   private Map<String, String> managedVeths(PodBridge bridge, List<IpJsonParser.Veth> candidates)
@@ -72,7 +73,7 @@ record VethReattacher(CommandRunner commands) {
    * gateway's entry from each pod's neighbor cache, because a recreated bridge may have a different
    * MAC address. Pods that have exited are skipped.
    */
-  void reattach(PodBridge bridge, List<IpObject> links) throws IOException {
+  void reattach(PodBridge bridge, List<IpCommandJsonObject> links) throws IOException {
     for (var detached : find(bridge, links).entrySet()) {
       var lines =
           "link set dev %1$s master %2$s\nlink set dev %1$s type bridge_slave hairpin on\n"
@@ -89,8 +90,9 @@ record VethReattacher(CommandRunner commands) {
    * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for
    * example because the pod has exited.
    */
-  private List<IpObject> list(String... arguments) throws IOException {
-    var listed = commands.attempt("", Immutable.concat(List.of("ip", "-j"), List.of(arguments)));
+  private List<IpCommandJsonObject> list(String... arguments) throws IOException {
+    var listed =
+        commands.attempt("", ImmutableCopies.concat(List.of("ip", "-j"), List.of(arguments)));
     return listed.exit() == 0 ? IpJsonParser.objects(listed.stdout()) : List.of();
   }
 }

@@ -40,7 +40,7 @@ record CharonLauncher(CharonSettings settings) {
   /**
    * Writes the daemon's configuration, starts the daemon, and returns once it responds over VICI.
    */
-  ProcessHandle launch(EspSelection esp) throws IOException {
+  ProcessHandle launch(ActiveEspBackend esp) throws IOException {
     SecretFile.createDirectories(settings.directory());
     Files.writeString(settings.configuration(), settings.renderConfig(esp));
     Files.deleteIfExists(settings.socket());

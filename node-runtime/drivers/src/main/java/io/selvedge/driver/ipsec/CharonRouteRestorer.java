@@ -5,7 +5,7 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
 import java.io.IOException;
@@ -221,6 +221,6 @@ public final class CharonRouteRestorer {
   }
 
   private CommandRunner.Output ip(String... arguments) throws IOException {
-    return host.attempt("", Immutable.concat(List.of("ip"), List.of(arguments)));
+    return host.attempt("", ImmutableCopies.concat(List.of("ip"), List.of(arguments)));
   }
 }

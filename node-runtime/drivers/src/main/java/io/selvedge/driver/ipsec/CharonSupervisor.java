@@ -126,12 +126,12 @@ public final class CharonSupervisor {
    * Returns the ESP backend of the most recently started daemon, or the configured backend if no
    * daemon has been started.
    */
-  public EspSelection selection() {
+  public ActiveEspBackend selection() {
     try {
       return CharonSettings.parseConfig(
           BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES));
     } catch (IOException neverStarted) {
-      return new EspSelection(configuredEsp, null);
+      return new ActiveEspBackend(configuredEsp, null);
     }
   }
 
@@ -254,7 +254,7 @@ public final class CharonSupervisor {
    * Starts the daemon with libipsec, which takes the lowest free device number. The end-to-end
    * daemon must not depend on the direct daemon, so a placeholder occupies that number meanwhile.
    */
-  private ProcessHandle launchLibipsec(EspSelection esp) throws IOException {
+  private ProcessHandle launchLibipsec(ActiveEspBackend esp) throws IOException {
     if (!settings.isEndToEnd()) {
       return launcher.launch(esp);
     }
@@ -447,8 +447,8 @@ public final class CharonSupervisor {
    * Removes the kernel state left by the previous daemon and selects the ESP backend for the next
    * daemon.
    */
-  private EspSelection prepare() throws IOException {
-    var selected = new EspSelection(configuredEsp, null);
+  private ActiveEspBackend prepare() throws IOException {
+    var selected = new ActiveEspBackend(configuredEsp, null);
     if (configuredEsp == EspBackend.AUTO && esp().isInDaemon()) {
       selected =
           selected.fallBackTo(
@@ -457,7 +457,7 @@ public final class CharonSupervisor {
     } else if (!configuredEsp.isInDaemon()) {
       try {
         xfrm.create();
-        return new EspSelection(EspBackend.KERNEL, null);
+        return new ActiveEspBackend(EspBackend.KERNEL, null);
       } catch (IOException unsupported) {
         if (configuredEsp == EspBackend.KERNEL) {
           throw kernelEspUnavailable(unsupported);

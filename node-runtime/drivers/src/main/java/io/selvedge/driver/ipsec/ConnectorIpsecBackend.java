@@ -5,11 +5,11 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.Problem;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -34,7 +34,7 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
       CharonSupervisor main,
       SequencedMap<IkeWorkerDaemon, CharonSupervisor> workers,
       LocalIkeKeyPair key) {
-    this.main = new CharonIpsec(main, List.of(key));
+    this.main = new CharonIpsecBackend(main, List.of(key));
     Runnable changed = () -> listeners.forEach(Runnable::run);
     this.main.onChange(changed);
     workers.forEach((worker, charon) ->
@@ -101,13 +101,13 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     return main.observe();
   }
 
   @Override
   public HostResourceDiff<IpsecResource> diff(
-      SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
+      SortedMap<String, PlannedHostResource<IpsecResource>> desired) throws IOException {
     return main.diff(desired);
   }
 

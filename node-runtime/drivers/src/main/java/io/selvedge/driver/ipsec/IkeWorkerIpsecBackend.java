@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,19 +21,19 @@ import org.jspecify.annotations.Nullable;
  * The driver for the daemon of one {@link io.selvedge.plan.IkeWorkerDaemon}, an additional IKE
  * daemon on a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
  */
-public final class IkeWorkerIpsecBackend implements Driver<IpsecResource> {
+public final class IkeWorkerIpsecBackend implements HostConfigDriver<IpsecResource> {
   /**
    * The placeholder that {@link #observe} reports for a worker IKE daemon without any keys or
    * connections. It is never part of the desired state, so reconciliation tries to remove it, which
    * stops the daemon.
    */
-  private static final HostResource IDLE = new UnreadableHostResource("idle worker");
+  private static final HostNetworkResource IDLE = new UnreadableHostResource("idle worker");
 
   private final CharonSupervisor charon;
   private final CharonSupervisor lastWorker;
   private final LocalIkeKeyPair key;
-  private final Consumer<CharonIpsec> onOpen;
-  private @Nullable CharonIpsec client;
+  private final Consumer<CharonIpsecBackend> onOpen;
+  private @Nullable CharonIpsecBackend client;
   private boolean unresponsive;
   private @Nullable List<IkeSa> lastSas;
 
@@ -47,7 +47,7 @@ public final class IkeWorkerIpsecBackend implements Driver<IpsecResource> {
       CharonSupervisor charon,
       CharonSupervisor lastWorker,
       LocalIkeKeyPair key,
-      Consumer<CharonIpsec> onOpen) {
+      Consumer<CharonIpsecBackend> onOpen) {
     this.charon = charon;
     this.lastWorker = lastWorker;
     this.key = key;
@@ -60,18 +60,18 @@ public final class IkeWorkerIpsecBackend implements Driver<IpsecResource> {
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     if (!charon.isInstalled()) {
       return List.of();
     }
-    var loaded = charon.process() == null ? List.<HostResource>of() : daemon().observe();
+    var loaded = charon.process() == null ? List.<HostNetworkResource>of() : daemon().observe();
     return loaded.isEmpty() ? List.of(IDLE) : loaded;
   }
 
   @Override
   public HostResourceDiff<IpsecResource> diff(
-      SortedMap<String, PlannedResource<IpsecResource>> desired) throws IOException {
-    var diff = Driver.super.diff(desired);
+      SortedMap<String, PlannedHostResource<IpsecResource>> desired) throws IOException {
+    var diff = HostConfigDriver.super.diff(desired);
     return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.size());
   }
 
@@ -137,9 +137,9 @@ public final class IkeWorkerIpsecBackend implements Driver<IpsecResource> {
     return unresponsive ? null : client;
   }
 
-  private CharonIpsec daemon() {
+  private CharonIpsecBackend daemon() {
     if (client == null) {
-      client = new CharonIpsec(charon, List.of(key));
+      client = new CharonIpsecBackend(charon, List.of(key));
       onOpen.accept(client);
     }
     return client;

@@ -4,10 +4,10 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +38,8 @@ public final class OnDemandCharon {
   }
 
   /** Returns the planned resources, or none if they are no reason to start the daemon. */
-  public SortedMap<String, PlannedResource<IpsecResource>> required(
-      SortedMap<String, PlannedResource<IpsecResource>> planned) {
+  public SortedMap<String, PlannedHostResource<IpsecResource>> required(
+      SortedMap<String, PlannedHostResource<IpsecResource>> planned) {
     return inUse
             || planned.values().stream()
                 .anyMatch(each -> each.resource() instanceof IpsecResource.Connection)
@@ -57,12 +57,12 @@ public final class OnDemandCharon {
 
   private final class OnDemandClient implements IpsecBackend {
     private final List<Consumer<IpsecBackend>> registrations = new ArrayList<>();
-    private @Nullable CharonIpsec client;
+    private @Nullable CharonIpsecBackend client;
     private boolean cleanedUp;
 
     private IpsecBackend open() {
       if (client == null) {
-        var opened = new CharonIpsec(charon, List.of(key));
+        var opened = new CharonIpsecBackend(charon, List.of(key));
         registrations.forEach(registration -> registration.accept(opened));
         client = opened;
       }
@@ -83,7 +83,7 @@ public final class OnDemandCharon {
     }
 
     @Override
-    public List<HostResource> observe() throws IOException {
+    public List<HostNetworkResource> observe() throws IOException {
       if (inUse) {
         return open().observe();
       }

@@ -5,7 +5,7 @@ package io.selvedge.driver.ipsec;
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import java.nio.charset.StandardCharsets;
@@ -89,7 +89,7 @@ final class ViciLoadConnRequest {
       ViciMessage children) {
     int natPort = daemon.natPort();
     boolean anyRemote = connection.remoteAddresses().isEmpty();
-    var remote = anyRemote ? wildcard.remote() : Texts.of(connection.remoteAddresses());
+    var remote = anyRemote ? wildcard.remote() : TextFormatting.of(connection.remoteAddresses());
     var settings =
         ViciMessage.builder()
             .put("version", "2")
@@ -222,6 +222,6 @@ final class ViciLoadConnRequest {
   }
 
   private static List<String> selectors(SortedSet<Cidr> cidrs) {
-    return Texts.of(cidrs);
+    return TextFormatting.of(cidrs);
   }
 }

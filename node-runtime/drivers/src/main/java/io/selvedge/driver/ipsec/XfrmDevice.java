@@ -3,7 +3,7 @@
 package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -158,7 +158,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
   }
 
   private List<String> listManaged(String... listing) throws IOException {
-    var command = Immutable.concat(List.of("ip", "-o"), List.of(listing));
+    var command = ImmutableCopies.concat(List.of("ip", "-o"), List.of(listing));
     var marked = Pattern.compile("\\bif_id 0x%x\\b".formatted(id)).asPredicate();
     return host.attempt("", command).stdout().lines().filter(marked).toList();
   }

@@ -125,14 +125,14 @@ public final class Netlink implements AutoCloseable {
     return port;
   }
 
-  /** Returns the file descriptor, for a {@link Poller}. */
+  /** Returns the file descriptor, for a {@link FileDescriptorPoller}. */
   public int descriptor() {
     return socket;
   }
 
   /** Returns whether {@link #next} would return immediately. Any thread may call this method. */
   public boolean hasNext() {
-    return Poller.isReadable(socket);
+    return FileDescriptorPoller.isReadable(socket);
   }
 
   /**

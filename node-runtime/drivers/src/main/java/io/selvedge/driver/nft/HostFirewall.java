@@ -115,7 +115,8 @@ public final class HostFirewall {
    *
    * @param closed prefixes to which Selvedge's own packet filter admits nothing from outside
    */
-  public String allowCommand(List<BlockedTraffic> blocked, List<AllowRule> rules, Set<Cidr> closed)
+  public String allowCommand(
+      List<BlockedTraffic> blocked, List<HostFirewallAllowRule> rules, Set<Cidr> closed)
       throws IOException {
     var first = blocked.getFirst().drop();
     var name = nameOf(first);
@@ -177,7 +178,8 @@ public final class HostFirewall {
     return Pattern.compile("(?im)%s[ \t\"](%s)\\b".formatted(start, verdicts)).matcher(text).find();
   }
 
-  private static String addRule(BaseChain chain, boolean append, boolean v6, AllowRule rule) {
+  private static String addRule(
+      BaseChain chain, boolean append, boolean v6, HostFirewallAllowRule rule) {
     var table = chain.table();
     if (!chain.tool().startsWith(IPTABLES)) {
       return String.join(" ", append ? "add" : "insert", "rule", table, chain.name(), rule.nft(v6));

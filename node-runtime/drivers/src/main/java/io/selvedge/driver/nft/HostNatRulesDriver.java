@@ -3,10 +3,10 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
-import io.selvedge.plan.HostResource;
+import io.selvedge.driver.HostConfigDriver;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,21 +18,22 @@ import java.util.TreeMap;
  * Reconciles the nftables table of {@link NodeAddressNatRules} by replacing the whole table.
  * Existing connections retain their translations.
  */
-public record HostNatRulesDriver(CommandRunner commands) implements Driver<NodeAddressNatRules> {
+public record HostNatRulesDriver(CommandRunner commands)
+    implements HostConfigDriver<NodeAddressNatRules> {
   @Override
   public String name() {
     return "nft";
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     return observe(new TreeMap<>());
   }
 
   @Override
-  public List<HostResource> observe(SortedMap<String, PlannedResource<NodeAddressNatRules>> desired)
-      throws IOException {
-    var found = new ArrayList<HostResource>();
+  public List<HostNetworkResource> observe(
+      SortedMap<String, PlannedHostResource<NodeAddressNatRules>> desired) throws IOException {
+    var found = new ArrayList<HostNetworkResource>();
     try (var nftables = new Nftables(commands)) {
       var installed = nftables.read(NftTableName.HOST_NAT);
       if (installed != null) {

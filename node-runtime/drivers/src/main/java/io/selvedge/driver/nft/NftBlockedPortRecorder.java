@@ -45,11 +45,11 @@ public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
           key.getChar(size + 4));
     }
 
-    public AllowRule.Packets packets() {
+    public HostFirewallAllowRule.Packets packets() {
       return switch (protocol) {
-        case 6 -> AllowRule.Packets.TCP;
-        case 17 -> AllowRule.Packets.UDP;
-        default -> AllowRule.Packets.SCTP;
+        case 6 -> HostFirewallAllowRule.Packets.TCP;
+        case 17 -> HostFirewallAllowRule.Packets.UDP;
+        default -> HostFirewallAllowRule.Packets.SCTP;
       };
     }
 
@@ -102,7 +102,7 @@ public record NftBlockedPortRecorder(CommandRunner commands, String bridge) {
   }
 
   private NftTable table() {
-    var table = PacketMonitorTable.builder().quota(QUOTA);
+    var table = PacketMonitorNftTable.builder().quota(QUOTA);
     for (int family : List.of(4, 6)) {
       var type =
           "type ipv%d_addr . inet_proto . inet_service; flags dynamic; size 1024".formatted(family);

@@ -3,16 +3,16 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.KernelReadCache;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.model.PersistentSortedMap;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.CommunityCidr;
-import io.selvedge.plan.FilterResource.FixedRules;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr;
+import io.selvedge.plan.PacketFilterResource.FixedRules;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.UnreadableHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
  * the set elements, and reads them again only if another program may have changed them. The drop
  * counters may be read from any thread.
  */
-public final class NftDriver implements Driver<FilterResource>, DropCounters {
+public final class NftDriver implements HostConfigDriver<PacketFilterResource>, DropCounters {
   /** Represents rules or elements that only a rewrite of the table can remove. */
-  static final HostResource UNKNOWN_RULES = new UnreadableHostResource("unknown filter rules");
+  static final HostNetworkResource UNKNOWN_RULES =
+      new UnreadableHostResource("unknown filter rules");
 
   private final CommandRunner commands;
   private final KernelReadCache<InstalledFilter> cache;
@@ -46,21 +47,21 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
   private @Nullable PendingDiff pending;
 
   private record PendingDiff(
-      HostResourceDiff<FilterResource> diff,
+      HostResourceDiff<PacketFilterResource> diff,
       InstalledFilter from,
-      PersistentSortedMap<String, PlannedResource<FilterResource>> plan) {}
+      PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> plan) {}
 
   /** The filter in the kernel. */
   private static final class InstalledFilter {
     final NftElementIndex elements = new NftElementIndex();
-    final CommunitySets communities = new CommunitySets();
+    final CommunityNftSets communities = new CommunityNftSets();
     @Nullable InstalledNftTable table;
 
     /** The planned rules that the table was found to have, if any. */
     @Nullable FixedRules rules;
 
     /** The plan that the filter is known to match, if any. */
-    @Nullable PersistentSortedMap<String, PlannedResource<FilterResource>> plan;
+    @Nullable PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> plan;
 
     /** Whether another program has added an element that no plan can contain. */
     boolean hasInvalidElements;
@@ -90,7 +91,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
   }
 
   @Override
-  public List<HostResource> observe() throws IOException {
+  public List<HostNetworkResource> observe() throws IOException {
     return observe(new TreeMap<>());
   }
 
@@ -99,9 +100,9 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
    * element is surplus if it matches a packet that no planned element matches.
    */
   @Override
-  public List<HostResource> observe(SortedMap<String, PlannedResource<FilterResource>> desired)
-      throws IOException {
-    var found = new ArrayList<HostResource>();
+  public List<HostNetworkResource> observe(
+      SortedMap<String, PlannedHostResource<PacketFilterResource>> desired) throws IOException {
+    var found = new ArrayList<HostNetworkResource>();
     var installed = installed();
     var rules = fixedRules(desired.values());
     if (installed.rules != null && !installed.rules.equals(rules)) {
@@ -118,7 +119,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             && !installed.hasInvalidElements
             && ((rules != null && rules.equals(installed.rules))
                 || table.matches(
-                    FilterTableBuilder.of(rules, new NftElementIndex(), installed.communities)));
+                    NftFilterTableBuilder.of(rules, new NftElementIndex(), installed.communities)));
     installed.rules = current ? rules : null;
     if (!current) {
       found.add(UNKNOWN_RULES);
@@ -146,13 +147,13 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
 
   /** Compares only the changed entries of the plan, if the kernel has the previous plan. */
   @Override
-  public HostResourceDiff<FilterResource> diff(
-      SortedMap<String, PlannedResource<FilterResource>> desired) throws IOException {
+  public HostResourceDiff<PacketFilterResource> diff(
+      SortedMap<String, PlannedHostResource<PacketFilterResource>> desired) throws IOException {
     var plan = PersistentSortedMap.copyOf(desired);
     var before = installed().plan;
     var diff = before == null || plan.isEmpty() ? null : changes(before, plan);
     if (diff == null) {
-      diff = Driver.super.diff(plan);
+      diff = HostConfigDriver.super.diff(plan);
     }
     var installed = known;
     pending = installed == null ? null : new PendingDiff(diff, installed, plan);
@@ -163,11 +164,11 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
   }
 
   /** Returns null if the rules change, or if an element is removed that may overlap others. */
-  private static @Nullable HostResourceDiff<FilterResource> changes(
-      PersistentSortedMap<String, PlannedResource<FilterResource>> before,
-      PersistentSortedMap<String, PlannedResource<FilterResource>> plan) {
-    var remove = new ArrayList<HostResource>();
-    var add = new ArrayList<PlannedResource<FilterResource>>();
+  private static @Nullable HostResourceDiff<PacketFilterResource> changes(
+      PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> before,
+      PersistentSortedMap<String, PlannedHostResource<PacketFilterResource>> plan) {
+    var remove = new ArrayList<HostNetworkResource>();
+    var add = new ArrayList<PlannedHostResource<PacketFilterResource>>();
     for (var key : plan.changedKeys(before)) {
       var old = before.get(key);
       var next = plan.get(key);
@@ -183,7 +184,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
   }
 
   @Override
-  public void apply(HostResourceDiff<FilterResource> diff) throws IOException {
+  public void apply(HostResourceDiff<PacketFilterResource> diff) throws IOException {
     if (diff.isEmpty()) {
       return;
     }
@@ -196,7 +197,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
             : null;
     pending = null;
     var changes = new HashMap<NftFilterElement, Boolean>();
-    diff.removed(FilterResource.class).stream()
+    diff.removed(PacketFilterResource.class).stream()
         .flatMap(NftFilterElement::of)
         .filter(installed.elements::remove)
         .forEach(each -> changes.put(each, false));
@@ -214,7 +215,8 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
           && installed.communities.members().isEmpty()) {
         nftables.delete(NftTableName.FILTER);
       } else {
-        nftables.install(FilterTableBuilder.of(rules, installed.elements, installed.communities));
+        nftables.install(
+            NftFilterTableBuilder.of(rules, installed.elements, installed.communities));
       }
     }
     if (known != null) {
@@ -228,7 +230,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
       Nftables nftables,
       InstalledFilter installed,
       Map<NftFilterElement, Boolean> changes,
-      CommunitySets.Change communities)
+      CommunityNftSets.Change communities)
       throws IOException {
     var transaction = communities.transaction();
     bySet(changes, false)
@@ -248,7 +250,7 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
         throw otherElements;
       }
       nftables.install(
-          FilterTableBuilder.of(installed.rules, installed.elements, installed.communities));
+          NftFilterTableBuilder.of(installed.rules, installed.elements, installed.communities));
     }
   }
 
@@ -299,12 +301,12 @@ public final class NftDriver implements Driver<FilterResource>, DropCounters {
   }
 
   private static Stream<NftFilterElement> elements(
-      Collection<PlannedResource<FilterResource>> planned) {
+      Collection<PlannedHostResource<PacketFilterResource>> planned) {
     return planned.stream().flatMap(each -> NftFilterElement.of(each.resource()));
   }
 
   private static @Nullable FixedRules fixedRules(
-      Collection<PlannedResource<FilterResource>> planned) {
+      Collection<PlannedHostResource<PacketFilterResource>> planned) {
     for (var each : planned) {
       if (each.resource() instanceof FixedRules rules) {
         return rules;

@@ -40,7 +40,7 @@ public record NftDroppedFlowRecorder(CommandRunner commands) {
   }
 
   private static NftTable table(Set<Cidr> prefixes) {
-    var table = PacketMonitorTable.builder();
+    var table = PacketMonitorNftTable.builder();
     var before = new ArrayList<String>();
     var after = new ArrayList<String>();
     for (boolean v6 : List.of(false, true)) {

@@ -82,7 +82,7 @@ final class NftElementIndex {
         || uncovered(element).isEmpty();
   }
 
-  private List<FilterElementCidrs> uncovered(NftFilterElement element) {
+  private List<NftSetElementCidrs> uncovered(NftFilterElement element) {
     var remaining = List.of(element.tuple());
     for (var other : overlapping(element)) {
       remaining =

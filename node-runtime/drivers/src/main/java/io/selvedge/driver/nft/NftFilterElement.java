@@ -5,7 +5,7 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PacketFilterResource;
 import java.math.BigInteger;
 import java.util.Arrays;
 import java.util.stream.Stream;
@@ -14,38 +14,42 @@ import org.jspecify.annotations.Nullable;
 /**
  * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
  */
-record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
+record NftFilterElement(PacketFilterPrefixSet set, NftSetElementCidrs tuple) {
   /**
    * Returns the set element for a filter resource. The fixed rules and the members of {@link
-   * CommunitySets} have none.
+   * CommunityNftSets} have none.
    */
-  static Stream<NftFilterElement> of(FilterResource resource) {
+  static Stream<NftFilterElement> of(PacketFilterResource resource) {
     return switch (resource) {
-      case FilterResource.AllowedCidrPair(var source, var destination) ->
+      case PacketFilterResource.AllowedCidrPair(var source, var destination) ->
           of(PacketFilterPrefixSet.ALLOWED_PAIRS, source, destination);
-      case FilterResource.LocalPodCidr(var cidr) -> of(PacketFilterPrefixSet.OWN_PODS, cidr);
-      case FilterResource.EndToEndCidr(var cidr) -> of(PacketFilterPrefixSet.END_TO_END, cidr);
-      case FilterResource.ClusterCidr(var cidr) -> of(PacketFilterPrefixSet.CLUSTER, cidr);
-      case FilterResource.FabricCidr(var cidr) -> of(PacketFilterPrefixSet.FABRIC, cidr);
-      case FilterResource.OverlappingUnderlayPrefix(var cidr) ->
+      case PacketFilterResource.LocalPodCidr(var cidr) -> of(PacketFilterPrefixSet.OWN_PODS, cidr);
+      case PacketFilterResource.EndToEndCidr(var cidr) ->
+          of(PacketFilterPrefixSet.END_TO_END, cidr);
+      case PacketFilterResource.ClusterCidr(var cidr) -> of(PacketFilterPrefixSet.CLUSTER, cidr);
+      case PacketFilterResource.FabricCidr(var cidr) -> of(PacketFilterPrefixSet.FABRIC, cidr);
+      case PacketFilterResource.OverlappingUnderlayPrefix(var cidr) ->
           of(PacketFilterPrefixSet.UNDERLAY, cidr);
-      case FilterResource.CloudPodCidr(var cidr) -> of(PacketFilterPrefixSet.CLOUD_PODS, cidr);
-      case FilterResource.CloudReachableEdgeCidr(var cidr) ->
+      case PacketFilterResource.CloudPodCidr(var cidr) ->
+          of(PacketFilterPrefixSet.CLOUD_PODS, cidr);
+      case PacketFilterResource.CloudReachableEdgeCidr(var cidr) ->
           of(PacketFilterPrefixSet.OPEN_EDGES, cidr);
-      case FilterResource.RemoteClusterCidr(var cidr) -> of(PacketFilterPrefixSet.REMOTE, cidr);
-      case FilterResource.AllowedOverlaySender(var sender, var source) ->
+      case PacketFilterResource.RemoteClusterCidr(var cidr) ->
+          of(PacketFilterPrefixSet.REMOTE, cidr);
+      case PacketFilterResource.AllowedOverlaySender(var sender, var source) ->
           of(
               source.isV6() ? PacketFilterPrefixSet.IP6_SENDERS : PacketFilterPrefixSet.IP_SENDERS,
               sender.asCidr(),
               source);
-      case FilterResource.UnallocatedLanOverlap(var cidr) -> of(PacketFilterPrefixSet.LAN, cidr);
-      case FilterResource.ServiceCidr(var cidr) -> of(PacketFilterPrefixSet.SERVICES, cidr);
-      case FilterResource.FixedRules _, FilterResource.CommunityCidr _ -> Stream.of();
+      case PacketFilterResource.UnallocatedLanOverlap(var cidr) ->
+          of(PacketFilterPrefixSet.LAN, cidr);
+      case PacketFilterResource.ServiceCidr(var cidr) -> of(PacketFilterPrefixSet.SERVICES, cidr);
+      case PacketFilterResource.FixedRules _, PacketFilterResource.CommunityCidr _ -> Stream.of();
     };
   }
 
   private static Stream<NftFilterElement> of(PacketFilterPrefixSet set, Cidr... sides) {
-    return Stream.of(new NftFilterElement(set, FilterElementCidrs.of(sides)));
+    return Stream.of(new NftFilterElement(set, NftSetElementCidrs.of(sides)));
   }
 
   /**
@@ -77,8 +81,8 @@ record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
     var source = prefix(first, last, 0, size);
     var tuple =
         set.hasPairs()
-            ? FilterElementCidrs.of(source, prefix(first, last, size, first.length))
-            : FilterElementCidrs.of(source);
+            ? NftSetElementCidrs.of(source, prefix(first, last, size, first.length))
+            : NftSetElementCidrs.of(source);
     var decoded = new NftFilterElement(set, tuple);
     var encoded = decoded.encode();
     boolean exact =
@@ -108,7 +112,7 @@ record NftFilterElement(PacketFilterPrefixSet set, FilterElementCidrs tuple) {
         : NftElement.interval(tuple.sides().getFirst());
   }
 
-  FilterResource resource() {
+  PacketFilterResource resource() {
     return set.resource(tuple.sides());
   }
 

@@ -176,7 +176,7 @@ public final class NftPacketTracer {
    * The trace result for one flow, showing how far its packets got on this host.
    *
    * @param seen whether any packet was traced
-   * @param tracedByAlarm whether an {@link NftQuotaTrafficAlarm} started the trace of a packet
+   * @param tracedByAlarm whether an {@link NftQuotaTrafficDetector} started the trace of a packet
    * @param left whether a packet left through that device or was delivered locally
    * @param inputDevice the input device, or null if the packets originated on this host
    * @param device the output device that was selected, or null if there was none

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.PacketFilterResource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,26 +45,27 @@ final class NftRules {
   private static final String TUNNEL_MARK = "0x800";
 
   /**
-   * Accepts the outer packets of this node's end-to-end tunnels. Relays use {@link CommunitySets}.
+   * Accepts the outer packets of this node's end-to-end tunnels. Relays use {@link
+   * CommunityNftSets}.
    */
   private static final String END_TO_END =
       "udp dport %d IP saddr @fabricN IP daddr @fabricN accept"
           .formatted(HostNetworkSettings.END_TO_END_PORT);
 
   private final NftTable.Builder table;
-  private final FilterResource.FixedRules fixed;
-  private final OverlayRules overlay;
+  private final PacketFilterResource.FixedRules fixed;
+  private final CrossClusterOverlayNftRules overlay;
   private final String localDevices;
   private final String internalDevices;
 
   /** The devices whose packets are encrypted: the tunnel devices and the overlay device. */
   private final String encryptedDevices;
 
-  private NftRules(NftTable.Builder table, FilterResource.FixedRules fixed) {
+  private NftRules(NftTable.Builder table, PacketFilterResource.FixedRules fixed) {
     this.table = table;
     var devices = new TreeSet<>(fixed.localDevices());
     this.fixed = fixed;
-    this.overlay = new OverlayRules(fixed);
+    this.overlay = new CrossClusterOverlayNftRules(fixed);
     this.localDevices = names(devices);
     var encrypted = new TreeSet<>(fixed.tunnelDevices());
     if (fixed.overlay()) {
@@ -76,14 +77,14 @@ final class NftRules {
     this.internalDevices = names(devices);
   }
 
-  static void addTo(NftTable.Builder table, FilterResource.FixedRules fixed) {
+  static void addTo(NftTable.Builder table, PacketFilterResource.FixedRules fixed) {
     var rules = new NftRules(table, fixed);
     rules.underlayChain();
     rules.hostNatChain();
     rules.serviceChain();
     rules.deniedChain();
     FloodProtectionRules.addTo(table, fixed);
-    ControlPriorityRules.addTo(table, fixed);
+    ControlTrafficPriorityRules.addTo(table, fixed);
     rules.overlay.addChainsTo(table);
     rules.baseChains();
     rules.authorizeChain();
@@ -109,8 +110,8 @@ final class NftRules {
     }
     forward.add("IP saddr . IP daddr @allowed_pairsN accept");
     // The pairs contain only pod CIDRs, so most pod traffic does not pay for these rules.
-    forward.addAll(ControlPriorityRules.jumps(fixed));
-    forward.add(CommunitySets.JUMP);
+    forward.addAll(ControlTrafficPriorityRules.jumps(fixed));
+    forward.add(CommunityNftSets.JUMP);
     forward.add("oifname != " + internalDevices + " IP saddr @own_podsN IP daddr @lanN accept");
     forward.add(
         "iifname != "
@@ -126,7 +127,8 @@ final class NftRules {
           "iifname \"%s\" %s accept"
               .formatted(HostNetworkSettings.RELAY_DEVICE, forwardedPackets()));
       input.add(
-          "udp dport %d %s".formatted(HostNetworkSettings.FORWARDING_PORT, OverlayRules.SPOOFED));
+          "udp dport %d %s"
+              .formatted(HostNetworkSettings.FORWARDING_PORT, CrossClusterOverlayNftRules.SPOOFED));
     }
     input.add(
         "udp dport 4500 %s iifname != \"lo\" udp dport set %d"
@@ -143,7 +145,7 @@ final class NftRules {
             "udp dport { %d, %d } jump limit_control"
                 .formatted(fixed.controlPort(), fixed.gatewayPort()),
             "ct status dnat jump host_dnat"));
-    input.addAll(OverlayRules.toHost());
+    input.addAll(CrossClusterOverlayNftRules.toHost());
     if (fixed.limitsTcpRate()) {
       input.add("jump limit_other");
     }
@@ -161,7 +163,7 @@ final class NftRules {
       output.addFirst(IkeRateLimit.ikeMatch("sport") + " jump ike_responses");
     }
     output.add("oifname \"lo\" accept");
-    output.addAll(ControlPriorityRules.jumps(fixed));
+    output.addAll(ControlTrafficPriorityRules.jumps(fixed));
     output.add(END_TO_END);
     if (fixed.asymmetric()) {
       output.add(forwardedPackets() + " accept");
@@ -248,7 +250,8 @@ final class NftRules {
     lines.add(
         "meta l4proto tcp ct original proto-dst %d %s jump host_dnat"
             .formatted(
-                CloudNetwork.API_RELAY_PORT, unprotected("saddr").replace("IP", "ct reply IP")));
+                CloudPodNetworkSettings.API_RELAY_PORT,
+                unprotected("saddr").replace("IP", "ct reply IP")));
     lines.add("ct status confirmed return");
     lines.add("ct original IP daddr @servicesN fib saddr type local accept");
     // The host connects to an external address of a Service. Forwarded packets have an input
@@ -362,7 +365,8 @@ final class NftRules {
 
     lines.addAll(overlay.fromCloud());
     matchProtected("counter name \"spoof_dropped\" drop", lines);
-    var tunnelled = new ArrayList<>(List.of("IP saddr @own_podsN " + OverlayRules.SPOOFED));
+    var tunnelled =
+        new ArrayList<>(List.of("IP saddr @own_podsN " + CrossClusterOverlayNftRules.SPOOFED));
     tunnelled.addAll(overlay.fromTunnel());
     if (fixed.asymmetric()) {
       tunnelled.add(forwardedPackets() + " notrack");
@@ -376,7 +380,10 @@ final class NftRules {
                   "meta l4proto tcp fib daddr oifname \"%s\" notrack".formatted(device(device))));
     }
     table.chain("from_tunnel", tunnelled);
-    table.chain("from_relay", "IP saddr @end_to_endN " + OverlayRules.SPOOFED, "goto from_tunnel");
+    table.chain(
+        "from_relay",
+        "IP saddr @end_to_endN " + CrossClusterOverlayNftRules.SPOOFED,
+        "goto from_tunnel");
     var locals = new ArrayList<String>();
     locals.add("IP saddr @own_podsN accept");
     for (var set : PROTECTED) {
@@ -473,7 +480,7 @@ final class NftRules {
   }
 
   private static String unprotected(String side) {
-    return Texts.join(" ", PROTECTED, set -> "IP " + side + " != @" + set.nftName("N"));
+    return TextFormatting.join(" ", PROTECTED, set -> "IP " + side + " != @" + set.nftName("N"));
   }
 
   private static void matchProtected(String verdict, List<String> lines) {

@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.Digests;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -157,7 +157,7 @@ public record NftTable(
 
     /** Replaces the elements of a declared set whenever the table is installed. */
     public Builder elements(String set, Collection<?> all) {
-      elements.put(set, Texts.of(all));
+      elements.put(set, TextFormatting.of(all));
       return this;
     }
 

@@ -2,16 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.NodeAddressNatPlan;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * The nftables table that implements a {@link NodeAddressNatPlan}. The table only translates
  * addresses; the packet filter still decides whether the translated packets are allowed.
  */
-public record NodeAddressNatRules(NftTable table) implements HostResource {
+public record NodeAddressNatRules(NftTable table) implements HostNetworkResource {
   /**
    * The nftables matches for packets to remote pods that need SNAT because their source would not
    * be a pod address. Edges have no routes back to such addresses. The first match selects packets
@@ -44,9 +44,10 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
   /**
    * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be translated.
    */
-  public static SortedMap<String, PlannedResource<NodeAddressNatRules>> of(Plan plan) {
+  public static SortedMap<String, PlannedHostResource<NodeAddressNatRules>> of(
+      NodeNetworkPlan plan) {
     var hosts = plan.cloud().hosts();
-    var planned = new TreeMap<String, PlannedResource<NodeAddressNatRules>>();
+    var planned = new TreeMap<String, PlannedHostResource<NodeAddressNatRules>>();
     if (!hosts.isEmpty()) {
       var tunnels =
           IkeWorkerDaemon.areEnabled(plan)
@@ -54,8 +55,9 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
               : HostNetworkSettings.RELAY_DEVICE;
       var rules = new NodeAddressNatRules(table(hosts, tunnels));
       var reason =
-          new PlanReason("hosts are reached through their pod gateway addresses", List.of());
-      planned.put(rules.key(), new PlannedResource<>(rules, reason));
+          new PlanEntryExplanation(
+              "hosts are reached through their pod gateway addresses", List.of());
+      planned.put(rules.key(), new PlannedHostResource<>(rules, reason));
     }
     return planned;
   }
@@ -160,7 +162,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
                 "IP saddr @remote_podsN IP daddr %s tcp dport %d numgen random mod %d 0 dnat IP to %s:%d"
                     .formatted(
                         gateway,
-                        CloudNetwork.API_RELAY_PORT,
+                        CloudPodNetworkSettings.API_RELAY_PORT,
                         servers.size() - i,
                         server.isV6() ? "[" + server + "]" : server,
                         relay.servers().get(server))));
@@ -169,7 +171,7 @@ public record NodeAddressNatRules(NftTable table) implements HostResource {
           rule(
               gateway,
               "ct status dnat meta l4proto tcp ct original IP daddr %s ct original proto-dst %d masquerade"
-                  .formatted(gateway, CloudNetwork.API_RELAY_PORT)));
+                  .formatted(gateway, CloudPodNetworkSettings.API_RELAY_PORT)));
     }
     if (!dnat.isEmpty()) {
       table.baseChain("api_relay", "nat hook prerouting priority dstnat - 15", dnat);

@@ -113,7 +113,7 @@ record OverlayPrefixNatRules(OverlayAddressTranslation translation) {
       lines.add(inner(Family.of(pods).destination, pods) + " goto overlay_check_source");
     }
     lines.add(inner(Family.V4.destination, CONTROL_RANGE) + " return");
-    lines.add("ip saddr %s %s".formatted(CONTROL_RANGE, OverlayRules.SPOOFED));
+    lines.add("ip saddr %s %s".formatted(CONTROL_RANGE, CrossClusterOverlayNftRules.SPOOFED));
     return lines;
   }
 
@@ -124,7 +124,8 @@ record OverlayPrefixNatRules(OverlayAddressTranslation translation) {
   private List<String> toOwnPodsRules() {
     var lines = new ArrayList<>(List.of("ip saddr %s return".formatted(CONTROL_RANGE)));
     for (var aliased : translation.prefixes().aliases().values()) {
-      lines.add(inner(Family.of(aliased).source, aliased) + " " + OverlayRules.SPOOFED);
+      lines.add(
+          inner(Family.of(aliased).source, aliased) + " " + CrossClusterOverlayNftRules.SPOOFED);
     }
     return lines;
   }
@@ -136,7 +137,7 @@ record OverlayPrefixNatRules(OverlayAddressTranslation translation) {
         BigInteger.ONE.shiftLeft(bits).subtract(BigInteger.ONE.shiftLeft(bits - prefix.length()));
     return "%s @th,%d,%d & 0x%x == 0x%x"
         .formatted(
-            OverlayRules.encapsulates(prefix.isV6()),
+            CrossClusterOverlayNftRules.encapsulates(prefix.isV6()),
             OUTER_HEADER_BITS + offset,
             bits,
             mask,

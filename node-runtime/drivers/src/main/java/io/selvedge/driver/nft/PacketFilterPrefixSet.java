@@ -3,7 +3,7 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PacketFilterResource;
 import java.util.List;
 import java.util.Locale;
 
@@ -33,21 +33,22 @@ enum PacketFilterPrefixSet {
     return this == ALLOWED_PAIRS || listsSenders();
   }
 
-  FilterResource resource(List<Cidr> cidrs) {
+  PacketFilterResource resource(List<Cidr> cidrs) {
     return switch (this) {
-      case ALLOWED_PAIRS -> new FilterResource.AllowedCidrPair(cidrs.getFirst(), cidrs.getLast());
-      case OWN_PODS -> new FilterResource.LocalPodCidr(cidrs.getFirst());
-      case END_TO_END -> new FilterResource.EndToEndCidr(cidrs.getFirst());
-      case CLUSTER -> new FilterResource.ClusterCidr(cidrs.getFirst());
-      case FABRIC -> new FilterResource.FabricCidr(cidrs.getFirst());
-      case SERVICES -> new FilterResource.ServiceCidr(cidrs.getFirst());
-      case UNDERLAY -> new FilterResource.OverlappingUnderlayPrefix(cidrs.getFirst());
-      case LAN -> new FilterResource.UnallocatedLanOverlap(cidrs.getFirst());
-      case CLOUD_PODS -> new FilterResource.CloudPodCidr(cidrs.getFirst());
-      case OPEN_EDGES -> new FilterResource.CloudReachableEdgeCidr(cidrs.getFirst());
-      case REMOTE -> new FilterResource.RemoteClusterCidr(cidrs.getFirst());
+      case ALLOWED_PAIRS ->
+          new PacketFilterResource.AllowedCidrPair(cidrs.getFirst(), cidrs.getLast());
+      case OWN_PODS -> new PacketFilterResource.LocalPodCidr(cidrs.getFirst());
+      case END_TO_END -> new PacketFilterResource.EndToEndCidr(cidrs.getFirst());
+      case CLUSTER -> new PacketFilterResource.ClusterCidr(cidrs.getFirst());
+      case FABRIC -> new PacketFilterResource.FabricCidr(cidrs.getFirst());
+      case SERVICES -> new PacketFilterResource.ServiceCidr(cidrs.getFirst());
+      case UNDERLAY -> new PacketFilterResource.OverlappingUnderlayPrefix(cidrs.getFirst());
+      case LAN -> new PacketFilterResource.UnallocatedLanOverlap(cidrs.getFirst());
+      case CLOUD_PODS -> new PacketFilterResource.CloudPodCidr(cidrs.getFirst());
+      case OPEN_EDGES -> new PacketFilterResource.CloudReachableEdgeCidr(cidrs.getFirst());
+      case REMOTE -> new PacketFilterResource.RemoteClusterCidr(cidrs.getFirst());
       case IP_SENDERS, IP6_SENDERS ->
-          new FilterResource.AllowedOverlaySender(cidrs.getFirst().base(), cidrs.getLast());
+          new PacketFilterResource.AllowedOverlaySender(cidrs.getFirst().base(), cidrs.getLast());
     };
   }
 

@@ -4,7 +4,7 @@ package io.selvedge.driver.nft;
 
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.FilterResource.FixedRules;
+import io.selvedge.plan.PacketFilterResource.FixedRules;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.util.ArrayList;

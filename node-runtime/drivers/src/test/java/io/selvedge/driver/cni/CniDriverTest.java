@@ -5,12 +5,12 @@ package io.selvedge.driver.cni;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.testing.Golden;
-import io.selvedge.plan.Conflist;
+import io.selvedge.plan.CniConflist;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,12 +31,12 @@ class CniDriverTest extends CniContract {
   @TempDir private Path directory;
 
   @Override
-  protected Driver<Conflist> openDriver() {
+  protected HostConfigDriver<CniConflist> openDriver() {
     return new CniDriver(directory.resolve("net.d"), IPAM, null, null, () -> {});
   }
 
   @Override
-  protected void drift(Conflist resource) throws IOException {
+  protected void drift(CniConflist resource) throws IOException {
     Files.delete(file());
   }
 
@@ -84,8 +84,10 @@ class CniDriverTest extends CniContract {
   void reportsPodsWithAddressesOutsidePodCidr() throws IOException {
     var conflist = firstPlan().getFirst();
     var driver = new CniDriver(directory.resolve("net.d"), directory, null, null, () -> {});
-    var plan = new TreeMap<String, PlannedResource<Conflist>>();
-    plan.put(conflist.key(), new PlannedResource<>(conflist, new PlanReason("test", List.of())));
+    var plan = new TreeMap<String, PlannedHostResource<CniConflist>>();
+    plan.put(
+        conflist.key(),
+        new PlannedHostResource<>(conflist, new PlanEntryExplanation("test", List.of())));
     driver.apply(HostResourceDiff.between(driver.observe(), plan));
     var leases = Files.createDirectories(directory.resolve(conflist.name()));
     Files.writeString(leases.resolve("lock"), "");
@@ -108,7 +110,8 @@ class CniDriverTest extends CniContract {
     driver.apply(
         new HostResourceDiff<>(
             List.of(),
-            List.of(new PlannedResource<>(conflist, new PlanReason("test", List.of())))));
+            List.of(
+                new PlannedHostResource<>(conflist, new PlanEntryExplanation("test", List.of())))));
     Files.writeString(
         Files.createDirectories(directory.resolve(conflist.name())).resolve("10.244.1.2"),
         "abc\r\neth0");

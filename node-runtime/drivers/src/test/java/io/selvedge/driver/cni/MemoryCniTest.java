@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.cni;
 
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.memory.MemoryDriver;
-import io.selvedge.plan.Conflist;
+import io.selvedge.plan.CniConflist;
 
 class MemoryCniTest extends CniContract {
-  private final MemoryDriver<Conflist> memory = new MemoryDriver<>("cni");
+  private final MemoryDriver<CniConflist> memory = new MemoryDriver<>("cni");
 
   @Override
-  protected Driver<Conflist> openDriver() {
+  protected HostConfigDriver<CniConflist> openDriver() {
     return memory;
   }
 
   @Override
-  protected void drift(Conflist resource) {
+  protected void drift(CniConflist resource) {
     memory.drift(resource);
   }
 }

@@ -27,7 +27,7 @@ abstract class PingerContract {
   static final IpAddress PEER = IpAddress.parse("192.0.2.2");
   static final IpAddress UNRESPONSIVE = IpAddress.parse("192.0.2.3");
   static final IpAddress MISSING_SOURCE = IpAddress.parse("192.0.2.99");
-  static final EchoRequestFormat EMPTY = EchoRequestFormat.of(OWN, 0);
+  static final IcmpEchoRequestFormat EMPTY = IcmpEchoRequestFormat.of(OWN, 0);
 
   abstract IcmpPinger pinger();
 
@@ -109,7 +109,7 @@ abstract class PingerContract {
   void reportsEachRequestOnce(
       String own, String peer, String unresponsive, String unrouted, int bytes) throws IOException {
     var targets = List.of(unresponsive, unrouted, peer).stream().map(IpAddress::parse).toList();
-    var format = EchoRequestFormat.of(IpAddress.parse(own), bytes);
+    var format = IcmpEchoRequestFormat.of(IpAddress.parse(own), bytes);
 
     var echoes = pinger().send(new PingSeries(format, targets, 3, 10, 500));
 
@@ -131,7 +131,8 @@ abstract class PingerContract {
 
   @Test
   void failsWithoutSourceAddress() {
-    var series = new PingSeries(EchoRequestFormat.of(MISSING_SOURCE, 0), List.of(PEER), 1, 0, 100);
+    var series =
+        new PingSeries(IcmpEchoRequestFormat.of(MISSING_SOURCE, 0), List.of(PEER), 1, 0, 100);
     assertThatThrownBy(() -> pinger().send(series)).hasMessageContaining("192.0.2.99");
   }
 

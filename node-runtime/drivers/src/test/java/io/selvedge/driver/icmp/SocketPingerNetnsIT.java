@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
-import io.selvedge.driver.netlink.Poller;
+import io.selvedge.driver.netlink.FileDescriptorPoller;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class SocketPingerNetnsIT extends PingerContract {
     return new SocketPinger(node.commands());
   }
 
-  private boolean responds(EchoRequestFormat format, IpAddress target) throws IOException {
+  private boolean responds(IcmpEchoRequestFormat format, IpAddress target) throws IOException {
     return !pinger().responders(format, List.of(target), 1, 500).isEmpty();
   }
 
@@ -89,7 +89,7 @@ class SocketPingerNetnsIT extends PingerContract {
       node.exec("ip address add " + source + newPrefix + " dev eth0");
     }
     filterOnPeer("input", match + " counter");
-    var format = new EchoRequestFormat(IpAddress.parse(source), 0x14, 5, false);
+    var format = new IcmpEchoRequestFormat(IpAddress.parse(source), 0x14, 5, false);
 
     assertThat(responds(format, IpAddress.parse(target))).isTrue();
     assertThat(peer.exec("nft list ruleset")).contains("packets 1 ");
@@ -99,9 +99,9 @@ class SocketPingerNetnsIT extends PingerContract {
   @CsvSource({"192.0.2.2, 1472", "2001:db8::2, 1452"})
   void fragmentsOnlyIfAllowed(String address, int largest) throws IOException {
     var target = IpAddress.parse(address);
-    assertThat(responds(new EchoRequestFormat(null, 0, largest, true), target)).isTrue();
-    assertThat(responds(new EchoRequestFormat(null, 0, largest + 1, true), target)).isFalse();
-    assertThat(responds(new EchoRequestFormat(null, 0, largest + 1, false), target)).isTrue();
+    assertThat(responds(new IcmpEchoRequestFormat(null, 0, largest, true), target)).isTrue();
+    assertThat(responds(new IcmpEchoRequestFormat(null, 0, largest + 1, true), target)).isFalse();
+    assertThat(responds(new IcmpEchoRequestFormat(null, 0, largest + 1, false), target)).isTrue();
   }
 
   @ParameterizedTest
@@ -115,7 +115,7 @@ class SocketPingerNetnsIT extends PingerContract {
       })
   void ignoresAlteredReply(String change) throws IOException {
     filterOnPeer("output", "icmp type echo-reply " + change);
-    assertThat(responds(EchoRequestFormat.of(OWN, 8), PEER)).isFalse();
+    assertThat(responds(IcmpEchoRequestFormat.of(OWN, 8), PEER)).isFalse();
   }
 
   @Test
@@ -132,9 +132,9 @@ class SocketPingerNetnsIT extends PingerContract {
   @CsvSource({"192.0.2.1, 192.0.2.2", "2001:db8::1, 2001:db8::2"})
   void doesNotWakeForOtherIcmpTraffic(String own, String other) throws IOException {
     var target = IpAddress.parse(other);
-    var format = EchoRequestFormat.of(IpAddress.parse(own), 0);
-    try (var socket = node.commands().call(() -> new EchoSocket(format, target.isV6()));
-        var poller = new Poller()) {
+    var format = IcmpEchoRequestFormat.of(IpAddress.parse(own), 0);
+    try (var socket = node.commands().call(() -> new IcmpEchoSocket(format, target.isV6()));
+        var poller = new FileDescriptorPoller()) {
       node.exec("ping -c1 -s0 " + other);
       peer.exec("ping -c1 -s0 " + own);
       assertThat(poller.await(0, socket.descriptor())).containsExactly(false);
@@ -152,7 +152,7 @@ class SocketPingerNetnsIT extends PingerContract {
     targets.add(PEER);
 
     var echoes =
-        pinger().send(new PingSeries(EchoRequestFormat.of(OWN, 1_400), targets, 25, 1, 500));
+        pinger().send(new PingSeries(IcmpEchoRequestFormat.of(OWN, 1_400), targets, 25, 1, 500));
 
     assertThat(echoes).hasSize(41 * 25).filteredOn(EchoResult::isAnswered).hasSize(25);
   }
@@ -161,11 +161,11 @@ class SocketPingerNetnsIT extends PingerContract {
   void losesNoReplyAndExcludesPauseFromRoundTripTime() throws IOException {
     long pause = 1_500;
     var series = new PingSeries(EMPTY, List.of(PEER), 2, 100, 100);
-    try (var socket = node.commands().call(() -> new EchoSocket(EMPTY, false))) {
+    try (var socket = node.commands().call(() -> new IcmpEchoSocket(EMPTY, false))) {
       assertThat(socket.receive(1)).as("arrival times are now recorded").isNull();
       var echoes = new ArrayList<EchoResult>();
       var session =
-          new EchoSession(
+          new IcmpEchoSession(
               node.commands(),
               series,
               0,

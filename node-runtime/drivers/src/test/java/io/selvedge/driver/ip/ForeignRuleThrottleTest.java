@@ -4,13 +4,13 @@ package io.selvedge.driver.ip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.ratelimit.Throttle;
+import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
 class ForeignRuleThrottleTest {
-  private final Throttle throttle = KernelMonitor.foreignRuleThrottle();
+  private final DualTokenBucketThrottle throttle = NetlinkChangeMonitor.foreignRuleThrottle();
 
   @Test
   void reportsInfrequentChangesImmediately() {

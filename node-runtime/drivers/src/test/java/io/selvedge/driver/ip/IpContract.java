@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ip;
 
-import io.selvedge.driver.DriverContract;
+import io.selvedge.driver.HostConfigDriverContract;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.IpResource.Route;
-import io.selvedge.plan.IpResource.Rule;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.plan.KernelIpResource.Rule;
 import io.selvedge.plan.Uplink;
 import java.util.List;
 import java.util.SortedSet;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The driver contract for IP drivers. The two plans describe a dual-stack edge node before and
  * after its pod CIDR changes.
  */
-abstract class IpContract extends DriverContract<IpResource> {
+abstract class IpContract extends HostConfigDriverContract<KernelIpResource> {
   static final String SETTING = "net.ipv4.conf.all.send_redirects";
 
   private static final SortedSet<Cidr> PODS =
@@ -28,12 +28,12 @@ abstract class IpContract extends DriverContract<IpResource> {
       new TreeSet<>(List.of(Cidr.parse("10.244.7.0/24"), Cidr.parse("10.244.8.0/24")));
 
   @Override
-  protected List<IpResource> firstPlan() {
+  protected List<KernelIpResource> firstPlan() {
     return List.of(
-        new IpResource.FabricDevice("selvedge0"),
-        new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
-        new IpResource.Address(IpAddress.parse("10.244.1.1"), "selvedge0"),
-        new IpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
+        new KernelIpResource.FabricDevice("selvedge0"),
+        new KernelIpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
+        new KernelIpResource.Address(IpAddress.parse("10.244.1.1"), "selvedge0"),
+        new KernelIpResource.Address(IpAddress.parse("fd71::11"), "selvedge0"),
         Route.unreachable(Cidr.parse("10.244.0.0/16")),
         Route.unreachable(Cidr.parse("100.71.0.9/32")),
         edgeRoute("10.244.5.0/24", "10.244.0.0", "100.71.0.11"),
@@ -44,8 +44,8 @@ abstract class IpContract extends DriverContract<IpResource> {
         Route.unreachable(Cidr.parse("fd45::1/128")),
         Route.toDevice(Cidr.parse("10.96.0.0/16"), "selvedge0"),
         Route.toDevice(Cidr.parse("fd96::/112"), "selvedge0"),
-        new IpResource.PodBridge("cni0", PODS),
-        new IpResource.ProbeNetns("cni0", PODS),
+        new KernelIpResource.PodBridge("cni0", PODS),
+        new KernelIpResource.ProbeNetns("cni0", PODS),
         Rule.toMain(Cidr.parse("10.244.1.0/24"), 100),
         Rule.toMain(Cidr.parse("10.9.9.9/32"), 100),
         Rule.toMain(Cidr.parse("fd44:0:0:1::/64"), 100),
@@ -69,36 +69,37 @@ abstract class IpContract extends DriverContract<IpResource> {
         uplinkRoute("0.0.0.0/0", "100.71.0.11", IpAddress.parse("192.0.2.9")),
         uplinkRoute("::/0", "fd71::11", IpAddress.parse("fe80::1")),
         uplinkRoute("198.51.100.9/32", "100.71.0.11", null),
-        new IpResource.DeviceForwarding("lo"),
-        new IpResource.Sysctl(SETTING, "0"));
+        new KernelIpResource.DeviceForwarding("lo"),
+        new KernelIpResource.Sysctl(SETTING, "0"));
   }
 
   @Override
-  protected List<IpResource> secondPlan() {
+  protected List<KernelIpResource> secondPlan() {
     return List.of(
-        new IpResource.FabricDevice("selvedge0"),
-        new IpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
-        new IpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
+        new KernelIpResource.FabricDevice("selvedge0"),
+        new KernelIpResource.Address(IpAddress.parse("100.71.0.11"), "selvedge0"),
+        new KernelIpResource.Address(IpAddress.parse("10.244.7.1"), "selvedge0"),
         Route.unreachable(Cidr.parse("10.244.0.0/16")),
         Route.unreachable(Cidr.parse("10.245.0.0/16")),
         edgeRoute("10.244.6.0/24", "10.244.0.0", "100.71.0.11"),
         Route.edge(Cidr.parse("10.244.5.0/24"), null),
         Route.edge(Cidr.parse("fd44:0:0:5::/64"), null),
         Route.toDevice(Cidr.parse("10.97.0.0/16"), "selvedge0"),
-        new IpResource.PodBridge("cni0", OTHER_PODS),
-        new IpResource.ProbeNetns("cni0", OTHER_PODS),
+        new KernelIpResource.PodBridge("cni0", OTHER_PODS),
+        new KernelIpResource.ProbeNetns("cni0", OTHER_PODS),
         Rule.toMain(Cidr.parse("10.244.7.0/24"), 100),
-        new IpResource.DeviceForwarding("lo"),
-        new IpResource.Sysctl(SETTING, "1"));
+        new KernelIpResource.DeviceForwarding("lo"),
+        new KernelIpResource.Sysctl(SETTING, "1"));
   }
 
-  private static IpResource edgeRoute(String to, String via, String source) {
+  private static KernelIpResource edgeRoute(String to, String via, String source) {
     return Route.edge(
         Cidr.parse(to),
-        new IpResource.NextHop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));
+        new KernelIpResource.NextHop(IpAddress.parse(via), "selvedge0", IpAddress.parse(source)));
   }
 
-  private static IpResource uplinkRoute(String to, String source, @Nullable IpAddress router) {
+  private static KernelIpResource uplinkRoute(
+      String to, String source, @Nullable IpAddress router) {
     return Route.uplink(
         Cidr.parse(to), 0x5e000001, new Uplink("selvedge0", IpAddress.parse(source), router));
   }

@@ -5,22 +5,22 @@ package io.selvedge.driver.ip;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.memory.MemoryDriver;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.KernelIpResource;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class MemoryIpTest extends IpContract {
-  private final MemoryDriver<IpResource> memory = new MemoryDriver<>("ip");
+  private final MemoryDriver<KernelIpResource> memory = new MemoryDriver<>("ip");
 
   @Override
-  protected Driver<IpResource> openDriver() {
+  protected HostConfigDriver<KernelIpResource> openDriver() {
     return memory;
   }
 
   @Override
-  protected void drift(IpResource resource) {
+  protected void drift(KernelIpResource resource) {
     memory.drift(resource);
   }
 

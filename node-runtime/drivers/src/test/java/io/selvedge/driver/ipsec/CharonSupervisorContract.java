@@ -13,7 +13,7 @@ import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSaQueries;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.testkit.FixtureResetExtension;
@@ -46,8 +46,8 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
   @TempDir Path dir;
   CharonSupervisor leftCharon;
   private CharonSupervisor rightCharon;
-  private CharonIpsec left;
-  private CharonIpsec right;
+  private CharonIpsecBackend left;
+  private CharonIpsecBackend right;
 
   /** Returns the ESP backend under test, which the left node uses. */
   abstract EspBackend esp();
@@ -90,10 +90,10 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     rightCharon = charon("right", rightNamespace);
     leftCharon.ensureRunning();
     rightCharon.ensureRunning();
-    assertThat(leftCharon.selection()).isEqualTo(new EspSelection(esp(), null));
-    assertThat(rightCharon.selection()).isEqualTo(new EspSelection(peerEsp(), null));
-    left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
-    right = new CharonIpsec(rightCharon, List.of(RIGHT_KEY));
+    assertThat(leftCharon.selection()).isEqualTo(new ActiveEspBackend(esp(), null));
+    assertThat(rightCharon.selection()).isEqualTo(new ActiveEspBackend(peerEsp(), null));
+    left = new CharonIpsecBackend(leftCharon, List.of(LEFT_KEY));
+    right = new CharonIpsecBackend(rightCharon, List.of(RIGHT_KEY));
   }
 
   @Test
@@ -110,10 +110,11 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     assertThat(leftCharon.process()).isNull();
 
     client.apply(HostResourceDiff.between(client.observe(), onDemand.required(planned)));
-    assertThat(HostResource.keys(client.observe())).isEqualTo(planned.keySet());
+    assertThat(HostNetworkResource.keys(client.observe())).isEqualTo(planned.keySet());
 
     var restarted = new OnDemandCharon(leftCharon, LEFT_KEY);
-    assertThat(HostResource.keys(restarted.newClient().observe())).isEqualTo(planned.keySet());
+    assertThat(HostNetworkResource.keys(restarted.newClient().observe()))
+        .isEqualTo(planned.keySet());
     assertThat(restarted.required(keyOnly)).isEqualTo(keyOnly);
   }
 
@@ -147,7 +148,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
   protected IpsecBackend leftReopened() throws IOException {
     left.close();
     leftCharon = charon("left", leftNamespace);
-    left = new CharonIpsec(leftCharon, List.of(LEFT_KEY));
+    left = new CharonIpsecBackend(leftCharon, List.of(LEFT_KEY));
     return left;
   }
 
@@ -336,7 +337,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
       namespace.ip("address", "add", "10.9.1.3/24", "dev", "wan");
       namespace.ip("route", "add", "10.9.0.2", "via", "10.9.1.2");
       var charon = charon("third", namespace);
-      try (var third = new CharonIpsec(charon, List.of(thirdKey))) {
+      try (var third = new CharonIpsecBackend(charon, List.of(thirdKey))) {
         var all = cidrs("10.50.0.0/16", "100.71.0.0/16");
         var leftCidrs = cidrs("10.50.1.0/24", "100.71.0.1/32");
         var rightCidrs = cidrs("10.50.2.0/24", "100.71.0.2/32");
@@ -511,13 +512,13 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
   void rejectsMismatchedPrivateKey() throws IOException {
     left.close();
     left =
-        new CharonIpsec(
+        new CharonIpsecBackend(
             leftCharon, List.of(new LocalIkeKeyPair(LEFT_KEY.publicKey(), RIGHT_KEY.privateKey())));
 
     assertThatThrownBy(this::connect)
         .isInstanceOf(IOException.class)
         .hasMessageContaining("ike.key does not match the public key");
-    assertThat(HostResource.keys(left.observe())).containsExactly(leftToRight().key());
+    assertThat(HostNetworkResource.keys(left.observe())).containsExactly(leftToRight().key());
   }
 
   @Test

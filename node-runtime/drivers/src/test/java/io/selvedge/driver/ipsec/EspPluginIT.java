@@ -222,7 +222,7 @@ class EspPluginIT {
     right.load("%any");
     left.load(peer, settings);
     left.call("initiate", ViciMessage.builder().put("child", "test").put("timeout", "20000"));
-    assertThat(left.charon.selection()).isEqualTo(new EspSelection(EspBackend.USERSPACE, null));
+    assertThat(left.charon.selection()).isEqualTo(new ActiveEspBackend(EspBackend.USERSPACE, null));
   }
 
   private final class End {

@@ -32,7 +32,7 @@ class OnDemandCharonTest {
   void removesKernelStateOfKilledDaemonOnce() throws IOException {
     Files.writeString(
         settings().configuration(),
-        settings().renderConfig(new EspSelection(EspBackend.KERNEL, null)));
+        settings().renderConfig(new ActiveEspBackend(EspBackend.KERNEL, null)));
     var client = newClient();
 
     assertThat(client.observe()).isEmpty();

@@ -229,7 +229,7 @@ class PostQuantumIT {
     final LocalIkeKeyPair key = newKey();
     final Path binary;
     CharonSupervisor charon;
-    CharonIpsec backend;
+    CharonIpsecBackend backend;
 
     End(int number) throws IOException {
       this.number = number;
@@ -269,7 +269,7 @@ class PostQuantumIT {
                   "ipsec0"),
               EspBackend.USERSPACE);
       charon.ensureRunning();
-      backend = new CharonIpsec(charon, List.of(key));
+      backend = new CharonIpsecBackend(charon, List.of(key));
     }
 
     /** Restarts the daemon with another program, and retains the client. */

@@ -9,7 +9,7 @@ import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
-import io.selvedge.plan.policy.PolicyConnection;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class CompiledPolicyProperties {
           var client = random.nextBoolean() ? pod : other;
           var server = client.equals(pod) ? other : pod;
           var connection =
-              new PolicyConnection(resolver.end(client), resolver.end(server), protocol, port);
+              new PolicyEvaluatedFlow(resolver.end(client), resolver.end(server), protocol, port);
           boolean egress =
               !local.contains(client) || evaluator.evaluate(connection, Direction.EGRESS).allowed();
           boolean ingress =
@@ -65,12 +65,12 @@ class CompiledPolicyProperties {
               .isEqualTo(egress && ingress);
 
           var toNode =
-              new PolicyConnection(
+              new PolicyEvaluatedFlow(
                   resolver.end(pod),
                   resolver.end(node),
                   protocol,
                   port,
-                  PolicyConnection.ExemptionReason.TO_OWN_NODE);
+                  PolicyEvaluatedFlow.ExemptionReason.TO_OWN_NODE);
           assertThat(table.allowsToNode(pod, node, protocol, port))
               .as("%s", toNode)
               .isEqualTo(evaluator.allows(toNode));

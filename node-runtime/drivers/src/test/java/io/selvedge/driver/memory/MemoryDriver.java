@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.memory;
 
-import io.selvedge.driver.Driver;
-import io.selvedge.plan.HostResource;
+import io.selvedge.driver.HostConfigDriver;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import java.io.IOException;
 import java.util.List;
 import java.util.TreeMap;
 
 /**
- * An in-memory fake {@link Driver} for any kind of resource. Tests can inject failures in advance.
- * A failing apply performs half of its additions before it throws, to simulate a partial update of
- * a real host. Thread-safe.
+ * An in-memory fake {@link HostConfigDriver} for any kind of resource. Tests can inject failures in
+ * advance. A failing apply performs half of its additions before it throws, to simulate a partial
+ * update of a real host. Thread-safe.
  */
-public final class MemoryDriver<R extends HostResource> implements Driver<R> {
+public final class MemoryDriver<R extends HostNetworkResource> implements HostConfigDriver<R> {
   private final String name;
   private final TreeMap<String, R> installed = new TreeMap<>();
   private int failuresLeft;

@@ -5,7 +5,7 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IkeKey;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.HostResource;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import java.io.IOException;
@@ -35,8 +35,8 @@ public final class MemoryIpsec implements IpsecBackend {
   }
 
   @Override
-  public List<HostResource> observe() {
-    var observed = new ArrayList<HostResource>();
+  public List<HostNetworkResource> observe() {
+    var observed = new ArrayList<HostNetworkResource>();
     daemon.keys().forEach(key -> observed.add(new IpsecResource.LocalPrivateKey(key)));
     observed.addAll(daemon.connections().values());
     return observed;

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.memory;
 
-import io.selvedge.driver.PodAttachmentSource;
-import io.selvedge.plan.Conflist;
-import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.driver.BridgePortPodResolver;
+import io.selvedge.plan.CniConflist;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -12,15 +12,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** An in-memory {@link PodAttachmentSource}. Not thread-safe. */
-public final class MemoryPodAttachmentSource implements PodAttachmentSource {
-  private final SortedMap<String, PodAttachment> attachments = new TreeMap<>();
+/** An in-memory {@link BridgePortPodResolver}. Not thread-safe. */
+public final class MemoryPodAttachmentSource implements BridgePortPodResolver {
+  private final SortedMap<String, PodBridgeAttachment> attachments = new TreeMap<>();
   private final Set<String> unidentified = new TreeSet<>();
   private final Set<String> acknowledged = new TreeSet<>();
   private final List<String> announced = new ArrayList<>();
   private boolean enforcing;
 
-  public void attach(PodAttachment pod) {
+  public void attach(PodBridgeAttachment pod) {
     unidentified.remove(pod.hostInterface());
     attachments.put(pod.hostInterface(), pod);
   }
@@ -42,7 +42,7 @@ public final class MemoryPodAttachmentSource implements PodAttachmentSource {
   }
 
   @Override
-  public BridgePorts read(Conflist network, boolean portsChanged, Set<String> overdue) {
+  public BridgePorts read(CniConflist network, boolean portsChanged, Set<String> overdue) {
     return new BridgePorts(List.copyOf(attachments.values()), acknowledged, unidentified);
   }
 

@@ -2,23 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.memory;
 
-import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.NetworkPolicyRuleTable;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.plan.policy.CompiledPolicyDelta;
-import io.selvedge.plan.policy.PolicyResource;
-import io.selvedge.plan.policy.PolicyResource.AddressElement;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
-import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.CidrElement;
-import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
-import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.Match;
-import io.selvedge.plan.policy.PolicyResource.NamedPortSetElement;
-import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
-import io.selvedge.plan.policy.PolicyResource.Verdict;
+import io.selvedge.plan.policy.CompiledPolicyPart;
+import io.selvedge.plan.policy.CompiledPolicyPart.AddressElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
+import io.selvedge.plan.policy.CompiledPolicyPart.Chain;
+import io.selvedge.plan.policy.CompiledPolicyPart.CidrElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.ConnectionSide;
+import io.selvedge.plan.policy.CompiledPolicyPart.Hook;
+import io.selvedge.plan.policy.CompiledPolicyPart.Match;
+import io.selvedge.plan.policy.CompiledPolicyPart.NamedPortSetElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.PodChainBinding;
+import io.selvedge.plan.policy.CompiledPolicyPart.Verdict;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,11 +33,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory {@link PolicyTable} for tests and simulation, which interprets the resources as the
- * kernel would. It rejects a change that does not match its content or that leaves the content
- * inconsistent, and is then unchanged. Thread-safe.
+ * An in-memory {@link NetworkPolicyRuleTable} for tests and simulation, which interprets the
+ * resources as the kernel would. It rejects a change that does not match its content or that leaves
+ * the content inconsistent, and is then unchanged. Thread-safe.
  */
-public final class MemoryPolicyTable implements PolicyTable {
+public final class MemoryPolicyTable implements NetworkPolicyRuleTable {
   /** The nesting that compiled chains may use. The table needs the rest of nftables' 16 levels. */
   private static final int DEPTH_MAX = 10;
 
@@ -92,7 +92,7 @@ public final class MemoryPolicyTable implements PolicyTable {
     return installed;
   }
 
-  public synchronized Set<PolicyResource> resources() {
+  public synchronized Set<CompiledPolicyPart> resources() {
     return Set.copyOf(content.resources);
   }
 
@@ -108,7 +108,8 @@ public final class MemoryPolicyTable implements PolicyTable {
 
   @Override
   public synchronized int sync(
-      String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all) throws IOException {
+      String bridge, Collection<Cidr> podCidrs, Collection<CompiledPolicyPart> all)
+      throws IOException {
     failIfInjected();
     var desired = new HashSet<>(all);
     require(desired.size() == all.size(), "a resource is listed twice", bridge);
@@ -172,7 +173,7 @@ public final class MemoryPolicyTable implements PolicyTable {
   @Override
   public void close() {}
 
-  private int replace(Set<PolicyResource> desired) throws IOException {
+  private int replace(Set<CompiledPolicyPart> desired) throws IOException {
     var next = new Content(desired);
     next.validate();
     long retained = desired.stream().filter(content.resources::contains).count();
@@ -207,13 +208,13 @@ public final class MemoryPolicyTable implements PolicyTable {
 
   /** The resources of the table, with indexes. */
   private static final class Content {
-    final Set<PolicyResource> resources;
+    final Set<CompiledPolicyPart> resources;
     final Set<Map.Entry<String, IpAddress>> ports = new HashSet<>();
     final Map<String, Chain> chains = new HashMap<>();
     final Map<Map.Entry<IpAddress, Hook>, String> assignments = new HashMap<>();
     final Map<String, List<Cidr>> cidrSets = new HashMap<>();
 
-    Content(Set<PolicyResource> resources) {
+    Content(Set<CompiledPolicyPart> resources) {
       this.resources = resources;
       for (var resource : resources) {
         switch (resource) {

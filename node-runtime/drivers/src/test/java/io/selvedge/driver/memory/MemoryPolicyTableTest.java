@@ -9,14 +9,14 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
 import io.selvedge.plan.policy.CompiledPolicyDelta;
-import io.selvedge.plan.policy.PolicyResource;
-import io.selvedge.plan.policy.PolicyResource.AddressElement;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
-import io.selvedge.plan.policy.PolicyResource.Chain;
-import io.selvedge.plan.policy.PolicyResource.ChainRule;
-import io.selvedge.plan.policy.PolicyResource.Hook;
-import io.selvedge.plan.policy.PolicyResource.PodChainBinding;
-import io.selvedge.plan.policy.PolicyResource.Verdict;
+import io.selvedge.plan.policy.CompiledPolicyPart;
+import io.selvedge.plan.policy.CompiledPolicyPart.AddressElement;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
+import io.selvedge.plan.policy.CompiledPolicyPart.Chain;
+import io.selvedge.plan.policy.CompiledPolicyPart.ChainRule;
+import io.selvedge.plan.policy.CompiledPolicyPart.Hook;
+import io.selvedge.plan.policy.CompiledPolicyPart.PodChainBinding;
+import io.selvedge.plan.policy.CompiledPolicyPart.Verdict;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class MemoryPolicyTableTest {
   @Test
   void inconsistentChangeIsRejectedAndChangesNothing() throws IOException {
     var table = new MemoryPolicyTable();
-    var initial = List.<PolicyResource>of(DROP, new PodChainBinding(POD, Hook.INGRESS, "drop"));
+    var initial = List.<CompiledPolicyPart>of(DROP, new PodChainBinding(POD, Hook.INGRESS, "drop"));
     table.sync("cni0", List.of(), initial);
 
     for (var change :
@@ -47,7 +47,7 @@ class MemoryPolicyTableTest {
     }
   }
 
-  private static CompiledPolicyDelta adding(PolicyResource resource) {
+  private static CompiledPolicyDelta adding(CompiledPolicyPart resource) {
     return new CompiledPolicyDelta(List.of(), List.of(resource));
   }
 

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.memory;
 
-import io.selvedge.driver.ServiceTable;
+import io.selvedge.driver.ServiceLoadBalancerTable;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
-import io.selvedge.plan.service.ServiceRulesNodeConfig;
+import io.selvedge.plan.service.ServiceProxyNodeConfig;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -15,10 +15,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory {@link ServiceTable} for tests and simulation. Like the kernel, it rejects a change
- * that does not match its current content. Thread-safe.
+ * An in-memory {@link ServiceLoadBalancerTable} for tests and simulation. Like the kernel, it
+ * rejects a change that does not match its current content. Thread-safe.
  */
-public final class MemoryServiceTable implements ServiceTable {
+public final class MemoryServiceTable implements ServiceLoadBalancerTable {
   private final Map<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>> current =
       new HashMap<>();
   private boolean touched;
@@ -33,7 +33,7 @@ public final class MemoryServiceTable implements ServiceTable {
   }
 
   @Override
-  public synchronized int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all)
+  public synchronized int sync(ServiceProxyNodeConfig baseConfig, FrontendSource all)
       throws IOException {
     failIfInjected();
     var desired = new HashMap<ServiceFrontend.MatchKey, List<ServiceFrontend.Backend>>();

@@ -2,15 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.memory;
 
-import io.selvedge.driver.ServiceTable;
-import io.selvedge.driver.ServiceTableContract;
+import io.selvedge.driver.ServiceLoadBalancerTable;
+import io.selvedge.driver.ServiceLoadBalancerTableContract;
 
 /** Runs the service table contract against the in-memory fake. */
-class MemoryServiceTableTest extends ServiceTableContract {
+class MemoryServiceTableTest extends ServiceLoadBalancerTableContract {
   private final MemoryServiceTable table = new MemoryServiceTable();
 
   @Override
-  protected ServiceTable table() {
+  protected ServiceLoadBalancerTable table() {
     return table;
   }
 

@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.GatewayAddressSubstitutions;
-import io.selvedge.plan.policy.GatewayAddressSubstitutions.RelayedPort;
 import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
-import io.selvedge.plan.policy.PolicyConnection;
-import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.ExemptionReason;
 import io.selvedge.plan.policy.PolicyEvaluator;
+import io.selvedge.plan.policy.PolicyNatAddressMap;
+import io.selvedge.plan.policy.PolicyNatAddressMap.RelayedPort;
 import io.selvedge.plan.policy.RandomPolicyWorld;
 import java.io.IOException;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ class SubstitutedAddressProperties {
       var hosts = new TreeMap<IpAddress, Set<IpAddress>>();
       hosts.put(gateway, Set.copyOf(real.subList(2, 4)));
       hosts.put(gateways.getLast(), Set.of(real.get(4)));
-      var substitutions = new GatewayAddressSubstitutions(List.of(api, dns), hosts);
+      var substitutions = new PolicyNatAddressMap(List.of(api, dns), hosts);
       for (int step = 0; step < 5; step++) {
         world.mutate();
         table.change(compiler.update(world.inputs(substitutions)));
@@ -63,9 +63,9 @@ class SubstitutedAddressProperties {
       for (var attachment : inputs.attachments()) {
         var pod = attachment.addresses().get(v6 ? 1 : 0);
         var client = resolver.end(pod);
-        var toApi = new PolicyConnection(client, new End(null, real.get(0)), TCP, 80);
+        var toApi = new PolicyEvaluatedFlow(client, new End(null, real.get(0)), TCP, 80);
         var toDns =
-            new PolicyConnection(
+            new PolicyEvaluatedFlow(
                 client, new End(null, real.get(1)), TCP, 81, ExemptionReason.TO_OWN_NODE);
         assertThat(table.allowsTranslated(pod, gateway, TCP, 7950))
             .as("%s", toApi)
@@ -82,9 +82,10 @@ class SubstitutedAddressProperties {
                     .isEqualTo(
                         addresses.stream()
                             .map(host ->
-                                new PolicyConnection(client, new End(null, host), protocol, port))
+                                new PolicyEvaluatedFlow(
+                                    client, new End(null, host), protocol, port))
                             .allMatch(evaluator::allows)));
-            var direct = new PolicyConnection(client, new End(null, gateway), protocol, port);
+            var direct = new PolicyEvaluatedFlow(client, new End(null, gateway), protocol, port);
             assertThat(table.allows(pod, gateway, protocol, port))
                 .as("%s", direct)
                 .isEqualTo(evaluator.allows(direct));

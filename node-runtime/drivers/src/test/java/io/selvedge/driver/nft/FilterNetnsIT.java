@@ -10,11 +10,11 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSa;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr.Side;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.ratelimit.FloodLimits;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,9 +40,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @Tag("kernel")
 class FilterNetnsIT {
-  private static final FilterResource.AllowedCidrPair OUTBOUND_PAIR =
+  private static final PacketFilterResource.AllowedCidrPair OUTBOUND_PAIR =
       NftContract.pair("10.244.1.0/24", "10.244.2.0/24");
-  private static final FilterResource.AllowedCidrPair INBOUND_PAIR =
+  private static final PacketFilterResource.AllowedCidrPair INBOUND_PAIR =
       NftContract.pair("10.244.2.0/24", "10.244.1.0/24");
 
   private final NetworkNamespace node = NetworkNamespace.create("machine-f");
@@ -176,7 +176,7 @@ class FilterNetnsIT {
       peer.ip("route add 10.244.4.0/24 via 100.71.0.11 dev ipsec0 onlink");
       var plan = defaultResources();
       plan.replaceAll(each ->
-          each instanceof FilterResource.FixedRules
+          each instanceof PacketFilterResource.FixedRules
               ? NftContract.skeleton("ipsec0", "ipsec1")
               : each);
       plan.addAll(
@@ -203,7 +203,7 @@ class FilterNetnsIT {
   @Test
   void passesNoPacketOfAnEdgePodThroughTheConnector() throws IOException {
     var plan = defaultResources();
-    plan.add(new FilterResource.EndToEndCidr(Cidr.parse("10.244.2.0/24")));
+    plan.add(new PacketFilterResource.EndToEndCidr(Cidr.parse("10.244.2.0/24")));
     applyPlan(plan);
 
     assertNoReply(pod, "10.244.2.10");
@@ -301,7 +301,7 @@ class FilterNetnsIT {
       throws IOException {
     var limit = port == 7946 ? FloodLimits.NFT_GOSSIP : FloodLimits.NFT_REPORTS;
     var planned = defaultResources();
-    planned.add(new FilterResource.FabricCidr(Cidr.parse("fd71::/64")));
+    planned.add(new PacketFilterResource.FabricCidr(Cidr.parse("fd71::/64")));
     applyPlan(planned);
     node.ip("address add fd71::11/128 dev selvedge0");
     peer.ip(
@@ -502,16 +502,16 @@ class FilterNetnsIT {
     assertThat(dropped("pair_dropped")).isEqualTo(1);
   }
 
-  private static List<FilterResource> defaultResources() {
+  private static List<PacketFilterResource> defaultResources() {
     return new ArrayList<>(
         List.of(
             NftContract.SKELETON,
-            new FilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
-            new FilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
-            new FilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
-            new FilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
-            new FilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
-            new FilterResource.LocalPodCidr(Cidr.parse("fd44:0:0:1::/64")),
+            new PacketFilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
+            new PacketFilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
+            new PacketFilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
+            new PacketFilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
+            new PacketFilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
+            new PacketFilterResource.LocalPodCidr(Cidr.parse("fd44:0:0:1::/64")),
             NftContract.pair("10.244.1.0/24", "10.244.1.0/24"),
             NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:1::/64"),
             NftContract.pair("fd44:0:0:1::/64", "fd44:0:0:2::/64"),
@@ -520,10 +520,10 @@ class FilterNetnsIT {
             INBOUND_PAIR));
   }
 
-  private void applyPlan(List<FilterResource> resources) throws IOException {
-    var desired = new TreeMap<String, PlannedResource<FilterResource>>();
-    var reason = new PlanReason("required by a test", List.of());
-    resources.forEach(each -> desired.put(each.key(), new PlannedResource<>(each, reason)));
+  private void applyPlan(List<PacketFilterResource> resources) throws IOException {
+    var desired = new TreeMap<String, PlannedHostResource<PacketFilterResource>>();
+    var reason = new PlanEntryExplanation("required by a test", List.of());
+    resources.forEach(each -> desired.put(each.key(), new PlannedHostResource<>(each, reason)));
     var driver = driver();
     driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
     assertThat(HostResourceDiff.between(driver.observe(desired), desired).isEmpty()).isTrue();

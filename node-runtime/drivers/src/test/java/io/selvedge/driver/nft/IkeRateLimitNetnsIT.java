@@ -46,7 +46,7 @@ class IkeRateLimitNetnsIT {
   @BeforeEach
   void setUp() {
     cloudNode.exec("ip link set lo up");
-    cloudNode.exec("nft -f -", FilterTableBuilder.of(NftContract.SKELETON, List.of()).script());
+    cloudNode.exec("nft -f -", NftFilterTableBuilder.of(NftContract.SKELETON, List.of()).script());
   }
 
   @AfterEach

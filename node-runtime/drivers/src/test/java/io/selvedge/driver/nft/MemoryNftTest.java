@@ -2,20 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.memory.MemoryDriver;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PacketFilterResource;
 
 class MemoryNftTest extends NftContract {
-  private final MemoryDriver<FilterResource> memory = new MemoryDriver<>("nft");
+  private final MemoryDriver<PacketFilterResource> memory = new MemoryDriver<>("nft");
 
   @Override
-  protected Driver<FilterResource> openDriver() {
+  protected HostConfigDriver<PacketFilterResource> openDriver() {
     return memory;
   }
 
   @Override
-  protected void drift(FilterResource resource) {
+  protected void drift(PacketFilterResource resource) {
     memory.drift(resource);
   }
 }

@@ -2,12 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-import io.selvedge.driver.DriverContract;
+import io.selvedge.driver.HostConfigDriverContract;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.CommunityCidr;
-import io.selvedge.plan.FilterResource.CommunityCidr.Side;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr.Side;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -17,12 +17,12 @@ import java.util.stream.Stream;
  * The driver contract for nftables drivers. The plans describe the filter of a dual-stack edge
  * node, with address pairs that overlap in every possible way.
  */
-abstract class NftContract extends DriverContract<FilterResource> {
-  static final FilterResource.FixedRules SKELETON = skeleton("ipsec0");
+abstract class NftContract extends HostConfigDriverContract<PacketFilterResource> {
+  static final PacketFilterResource.FixedRules SKELETON = skeleton("ipsec0");
 
-  static FilterResource.FixedRules skeleton(String... tunnels) {
+  static PacketFilterResource.FixedRules skeleton(String... tunnels) {
     var local = new TreeSet<>(List.of("cni0", "selvedge0"));
-    return new FilterResource.FixedRules(
+    return new PacketFilterResource.FixedRules(
         new TreeSet<>(List.of(tunnels)),
         local,
         7946,
@@ -38,8 +38,8 @@ abstract class NftContract extends DriverContract<FilterResource> {
             .collect(Collectors.toCollection(TreeSet::new)));
   }
 
-  static FilterResource.AllowedCidrPair pair(String source, String destination) {
-    return new FilterResource.AllowedCidrPair(Cidr.parse(source), Cidr.parse(destination));
+  static PacketFilterResource.AllowedCidrPair pair(String source, String destination) {
+    return new PacketFilterResource.AllowedCidrPair(Cidr.parse(source), Cidr.parse(destination));
   }
 
   static CommunityCidr member(String community, Side side, String cidr) {
@@ -47,7 +47,7 @@ abstract class NftContract extends DriverContract<FilterResource> {
   }
 
   @Override
-  protected List<FilterResource> firstPlan() {
+  protected List<PacketFilterResource> firstPlan() {
     return List.of(
         SKELETON,
         member("line-1", Side.EDGES, "10.244.20.0/24"),
@@ -57,16 +57,16 @@ abstract class NftContract extends DriverContract<FilterResource> {
         member("line.2", Side.LOCAL, "10.244.20.0/23"),
         member("line.2", Side.REMOTE, "10.250.0.0/16"),
         member("x".repeat(253), Side.RELAYED, "10.250.0.1/32"),
-        new FilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
-        new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
-        new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/16")),
-        new FilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
-        new FilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
-        new FilterResource.FabricCidr(Cidr.parse("fd71::/64")),
-        new FilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
-        new FilterResource.ServiceCidr(Cidr.parse("fd96::/112")),
-        new FilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
-        new FilterResource.LocalPodCidr(Cidr.parse("fd44:0:0:1::/64")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.244.0.0/16")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.245.0.0/16")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("fd44::/48")),
+        new PacketFilterResource.FabricCidr(Cidr.parse("100.71.0.0/16")),
+        new PacketFilterResource.FabricCidr(Cidr.parse("fd71::/64")),
+        new PacketFilterResource.ServiceCidr(Cidr.parse("10.96.0.0/16")),
+        new PacketFilterResource.ServiceCidr(Cidr.parse("fd96::/112")),
+        new PacketFilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
+        new PacketFilterResource.LocalPodCidr(Cidr.parse("fd44:0:0:1::/64")),
         pair("10.244.1.0/24", "10.244.1.0/24"),
         pair("10.244.1.0/24", "10.244.2.0/24"),
         pair("10.244.2.0/24", "10.244.1.0/24"),
@@ -79,16 +79,16 @@ abstract class NftContract extends DriverContract<FilterResource> {
   }
 
   @Override
-  protected List<FilterResource> secondPlan() {
+  protected List<PacketFilterResource> secondPlan() {
     return List.of(
         skeleton("tun7"),
         member("line-1", Side.EDGES, "10.244.21.0/24"),
         member("line-3", Side.EDGES, "10.244.20.0/24"),
         member("line.2", Side.LOCAL, "10.244.20.0/24"),
-        new FilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
-        new FilterResource.ClusterCidr(Cidr.parse("10.245.0.0/17")),
-        new FilterResource.ClusterCidr(Cidr.parse("10.245.128.0/17")),
-        new FilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.244.128.0/17")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.245.0.0/17")),
+        new PacketFilterResource.ClusterCidr(Cidr.parse("10.245.128.0/17")),
+        new PacketFilterResource.LocalPodCidr(Cidr.parse("10.244.1.0/24")),
         pair("10.244.1.0/24", "10.244.1.0/24"),
         pair("10.244.1.0/24", "10.244.2.7/32"),
         pair("10.244.0.0/17", "10.244.2.0/25"),

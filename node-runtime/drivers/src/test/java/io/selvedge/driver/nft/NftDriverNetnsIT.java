@@ -5,12 +5,12 @@ package io.selvedge.driver.nft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.testing.NetworkNamespace;
-import io.selvedge.plan.FilterResource;
-import io.selvedge.plan.FilterResource.CommunityCidr;
-import io.selvedge.plan.FilterResource.CommunityCidr.Side;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr;
+import io.selvedge.plan.PacketFilterResource.CommunityCidr.Side;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,13 +35,13 @@ class NftDriverNetnsIT extends NftContract {
   }
 
   @Override
-  protected Driver<FilterResource> openDriver() {
+  protected HostConfigDriver<PacketFilterResource> openDriver() {
     return new NftDriver(node.commands());
   }
 
   @Override
-  protected void drift(FilterResource resource) throws IOException {
-    if (resource instanceof FilterResource.FixedRules) {
+  protected void drift(PacketFilterResource resource) throws IOException {
+    if (resource instanceof PacketFilterResource.FixedRules) {
       node.exec("nft flush chain inet selvedge authorize");
       return;
     }
@@ -134,7 +134,7 @@ class NftDriverNetnsIT extends NftContract {
   void leavesElementAddedAfterObserveToNextReconcile() throws IOException {
     reconcile(firstPlan());
     var driver = openDriver();
-    var onlyRules = desired(List.<FilterResource>of(SKELETON));
+    var onlyRules = desired(List.<PacketFilterResource>of(SKELETON));
     var diff = HostResourceDiff.between(driver.observe(onlyRules), onlyRules);
     nft("add element inet selvedge allowed_pairs4 { 1.1.1.1 . 2.2.2.2 }");
     driver.apply(diff);
@@ -189,7 +189,7 @@ class NftDriverNetnsIT extends NftContract {
 
   @Test
   void appliesThousandPairsAtOnce() throws IOException {
-    var many = new ArrayList<FilterResource>(firstPlan());
+    var many = new ArrayList<PacketFilterResource>(firstPlan());
     for (int i = 0; i < 1000; i++) {
       many.add(pair("10.250.%d.0/24".formatted(i % 250), "10.25%d.0.0/24".formatted(i / 250)));
     }
@@ -205,7 +205,7 @@ class NftDriverNetnsIT extends NftContract {
     var handle = ruleHandles();
     var driver = openDriver();
     var random = new Random(1);
-    var plan = new HashSet<FilterResource>(Set.of(SKELETON));
+    var plan = new HashSet<PacketFilterResource>(Set.of(SKELETON));
     for (int round = 0; round < 20; round++) {
       for (int i = random.nextInt(12); i >= 0; i--) {
         var cidr =

@@ -46,7 +46,7 @@ class NftElementIndexProperties {
     }
     for (int source = 0; source < 16; source++) {
       for (int destination = 0; destination < 16; destination++) {
-        var packet = FilterElementCidrs.of(address(source).asCidr(), address(destination).asCidr());
+        var packet = NftSetElementCidrs.of(address(source).asCidr(), address(destination).asCidr());
         assertThat(matches(installed, packet)).isEqualTo(matches(planned, packet));
       }
     }
@@ -57,7 +57,7 @@ class NftElementIndexProperties {
     for (var pair : planned) {
       var single =
           new NftFilterElement(
-              PacketFilterPrefixSet.LAN, FilterElementCidrs.of(pair.tuple().sides().getFirst()));
+              PacketFilterPrefixSet.LAN, NftSetElementCidrs.of(pair.tuple().sides().getFirst()));
       for (var element : List.of(pair, single)) {
         assertThat(NftFilterElement.decode(element.set(), false, element.encode()))
             .isEqualTo(element);
@@ -87,12 +87,12 @@ class NftElementIndexProperties {
     return Combinators.combine(prefix, prefix)
         .as((source, destination) ->
             new NftFilterElement(
-                PacketFilterPrefixSet.ALLOWED_PAIRS, FilterElementCidrs.of(source, destination)))
+                PacketFilterPrefixSet.ALLOWED_PAIRS, NftSetElementCidrs.of(source, destination)))
         .set()
         .ofMaxSize(12);
   }
 
-  private static boolean matches(Iterable<NftFilterElement> elements, FilterElementCidrs box) {
+  private static boolean matches(Iterable<NftFilterElement> elements, NftSetElementCidrs box) {
     var list = new ArrayList<NftFilterElement>();
     elements.forEach(list::add);
     return list.stream().anyMatch(each -> each.tuple().contains(box));

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.FilterResource;
+import io.selvedge.plan.PacketFilterResource;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
@@ -65,10 +65,11 @@ class TcpRateLimitNetnsIT {
           .exec("ip address add %s%d%s dev ipsec0 nodad".formatted(fabric, node, length));
     }
     var elements =
-        Stream.<FilterResource>of(new FilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
+        Stream.<PacketFilterResource>of(
+            new PacketFilterResource.FabricCidr(Cidr.parse(fabric + 0 + length)));
     peers.exec("ping -c 1 -w 10 " + fabric + CLOUD);
     cloudNode.exec(
-        "nft -f -", FilterTableBuilder.of(NftContract.SKELETON, elements.toList()).script());
+        "nft -f -", NftFilterTableBuilder.of(NftContract.SKELETON, elements.toList()).script());
   }
 
   @AfterEach

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
 
   /** Makes {@code root} list the {@code extra} groups first, and then the product's groups. */
   public static void install(CommandLine root, Group... extra) {
-    var groups = Immutable.concat(List.of(extra), PRODUCT);
+    var groups = ImmutableCopies.concat(List.of(extra), PRODUCT);
     root.getCommandSpec().usageMessage().commandListHeading("");
     root.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, new HelpGroups(groups));
   }

@@ -9,13 +9,13 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.join.Invitation;
-import io.selvedge.join.InvitationJoin;
+import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
-import io.selvedge.join.ServiceAccountTokenJoin;
+import io.selvedge.join.ServiceAccountJoinProcedure;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Role;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
@@ -84,7 +84,7 @@ public final class JoinCommand extends CliCommand {
     var endpoint = JoinServerInfo.parse(text);
     if (dryRun.isSet()) {
       if (tokenFile == null) {
-        var joining = new InvitationJoin(Invitation.parse(text), directory);
+        var joining = new InvitationJoinProcedure(Invitation.parse(text), directory);
         if (Files.exists(directory)) {
           var _ = existingGrant(joining);
         }
@@ -96,11 +96,12 @@ public final class JoinCommand extends CliCommand {
     }
     try {
       if (tokenFile == null) {
-        var joining = new InvitationJoin(Invitation.parse(text), directory);
+        var joining = new InvitationJoinProcedure(Invitation.parse(text), directory);
         finishSetup(endpoint, Files.exists(directory) ? existingGrant(joining) : joining.join());
         joining.complete();
       } else {
-        finishSetup(endpoint, new ServiceAccountTokenJoin(endpoint, tokenFile, directory).join());
+        finishSetup(
+            endpoint, new ServiceAccountJoinProcedure(endpoint, tokenFile, directory).join());
       }
       return ExitCode.DONE.code();
     } catch (JoinRejectedException rejected) {
@@ -109,8 +110,8 @@ public final class JoinCommand extends CliCommand {
   }
 
   private void finishSetup(JoinServerInfo endpoint, NodeGrant grant) throws IOException {
-    var next = next(grant.name(), grant.roles().contains(Role.CLOUD));
-    var roles = Texts.join(" ", grant.roles());
+    var next = next(grant.name(), grant.roles().contains(NodeRole.CLOUD));
+    var roles = TextFormatting.join(" ", grant.roles());
     CommandResultPrinter.print(
         out(),
         ("this host joined as node %s of fabric %s (roles: %s, fabric"
@@ -125,7 +126,7 @@ public final class JoinCommand extends CliCommand {
    *
    * @throws CommandException if the host was enrolled in another way
    */
-  private NodeGrant existingGrant(InvitationJoin joining) throws IOException {
+  private NodeGrant existingGrant(InvitationJoinProcedure joining) throws IOException {
     if (joining.isJoined()) {
       return NodeIdentity.load(directory).grant();
     }

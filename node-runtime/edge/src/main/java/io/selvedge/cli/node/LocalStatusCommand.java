@@ -16,7 +16,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeStatus;
@@ -111,7 +111,7 @@ public final class LocalStatusCommand extends CliCommand {
                 health == null
                     ? lower(status.health())
                     : health.nodes().getFirst().state().toString(),
-                Texts.join(",", status.roles()),
+                TextFormatting.join(",", status.roles()),
                 Objects.toString(status.site(), ""),
                 Objects.toString(status.fabricAddress(), ""),
                 status.inSync() ? "synced" : "outdated");

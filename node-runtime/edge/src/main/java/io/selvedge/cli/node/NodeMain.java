@@ -96,7 +96,7 @@ public final class NodeMain extends CommandGroup {
       boolean builtIn = !extraCommands.names().contains(name);
       root.addSubcommand(builtIn ? createCommand(name) : extraCommands.factory().apply(name));
     }
-    return StandardHelpInstaller.of(root, suggestible);
+    return CliHelpConfigurer.of(root, suggestible);
   }
 
   private static Object createCommand(String name) {
@@ -112,7 +112,7 @@ public final class NodeMain extends CommandGroup {
       case "ping" -> new PingCommand(new NodeSocketClient());
       case "resolve" -> new ResolveCommand(new NodeSocketClient());
       case "dns-log" -> new DnsLogCommand();
-      case "service" -> new ServiceCommand(new NodeSocketClient());
+      case "service" -> new ServiceEndpointsCommand(new NodeSocketClient());
       case "why-not" -> new WhyNotCommand(new NodeSocketClient());
       case "version" -> new VersionCommand();
       case "help" -> new HelpCommand();

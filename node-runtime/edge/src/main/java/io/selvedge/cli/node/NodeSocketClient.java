@@ -8,7 +8,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.FabricQueryClient;
 import io.selvedge.node.diagnostics.RequestUri;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Files;
@@ -135,7 +135,7 @@ public final class NodeSocketClient implements FabricQueryClient {
   /** Sends a request line and returns the unparsed response. */
   static byte[] request(Path socket, String line) throws IOException {
     try {
-      return new LineClient(socket, TIMEOUT).request(line);
+      return new LineProtocolClient(socket, TIMEOUT).request(line);
     } catch (ConnectException unreachable) {
       throw new CommandException(
           ExitCode.UNREACHABLE,

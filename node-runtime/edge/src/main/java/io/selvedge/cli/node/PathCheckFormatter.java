@@ -8,8 +8,8 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.model.Texts;
-import io.selvedge.node.diagnostics.ExplainReply;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply;
 import io.selvedge.node.diagnostics.PathExplanation;
 import java.util.List;
 import java.util.Set;
@@ -26,7 +26,7 @@ final class PathCheckFormatter {
   private PathCheckFormatter() {}
 
   /** Formats the first broken link and its fix. */
-  static String verdict(ExplainReply answer) {
+  static String verdict(ConnectivityExplanationReply answer) {
     var broken = answer.broken();
     // The first line is the verdict, so a broken path comes before the policies.
     boolean pathIsBroken = broken != null && broken.link() != Requirement.POLICY;
@@ -88,7 +88,7 @@ final class PathCheckFormatter {
   }
 
   /** Formats all links of both directions. */
-  static String allLinks(ExplainReply answer) {
+  static String allLinks(ConnectivityExplanationReply answer) {
     var text = new StringBuilder();
     for (var direction : answer.paths()) {
       var links = direction.links();
@@ -104,8 +104,8 @@ final class PathCheckFormatter {
     return text + (text.isEmpty() || policy.isEmpty() ? "" : "\n") + policy;
   }
 
-  private static String selections(ExplainReply answer) {
-    return Texts.join("", answer.selections(), "  - %s\n"::formatted);
+  private static String selections(ConnectivityExplanationReply answer) {
+    return TextFormatting.join("", answer.selections(), "  - %s\n"::formatted);
   }
 
   private static String table(List<CheckResult> links) {
@@ -127,7 +127,7 @@ final class PathCheckFormatter {
    * Formats the decisions of the network policies, or returns an empty string if the response has
    * none.
    */
-  private static String policyText(ExplainReply answer) {
+  private static String policyText(ConnectivityExplanationReply answer) {
     var policy = answer.policy();
     var service = answer.service();
     if (service == null) {
@@ -151,7 +151,7 @@ final class PathCheckFormatter {
     return text.toString();
   }
 
-  private static String connectionText(ExplainReply.PolicyDecision policy) {
+  private static String connectionText(ConnectivityExplanationReply.PolicyDecision policy) {
     var summary =
         switch (policy.verdict()) {
           case DENIED -> "network policies deny %s";
@@ -178,7 +178,8 @@ final class PathCheckFormatter {
                   check.message(),
                   check.ageSeconds() == null
                       ? ""
-                      : " (policies published %s ago)".formatted(Texts.age(check.ageSeconds()))));
+                      : " (policies published %s ago)"
+                          .formatted(TextFormatting.age(check.ageSeconds()))));
       var fix = check.fix();
       text.append(fix.isEmpty() ? "" : "    - %s\n".formatted(fix));
     }

@@ -7,7 +7,7 @@ import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Digests;
-import io.selvedge.node.Node;
+import io.selvedge.node.NodeAgent;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
@@ -78,7 +78,7 @@ public final class RunNodeCommand extends CliCommand {
     // Disable jar caching to save memory: a cached jar stays open, and its manifest stays on
     // the heap.
     URLConnection.setDefaultUseCaches("jar", false);
-    var started = new CompletableFuture<Node>();
+    var started = new CompletableFuture<NodeAgent>();
     var shutdownHook = new Thread(() -> shutDown(started), "end");
     Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
@@ -89,7 +89,7 @@ public final class RunNodeCommand extends CliCommand {
       var settings = NodeSettings.load(config);
       warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
       // warnings.
-      var node = Node.start(CniDirectoryDetector.detect(settings));
+      var node = NodeAgent.start(CniDirectoryDetector.detect(settings));
       started.complete(node);
       node.setSupportBundle(
           () -> SupportBundleCommand.collect(settings, List.of(), null, new ArrayList<>()));
@@ -133,7 +133,7 @@ public final class RunNodeCommand extends CliCommand {
    * Closes the node agent if it has started. After SIGTERM and a clean shutdown, the process exits
    * with 0 instead of the JVM's 143, which Kubernetes would show as an error.
    */
-  private static void shutDown(CompletableFuture<Node> started) {
+  private static void shutDown(CompletableFuture<NodeAgent> started) {
     try {
       if (started.isDone()) {
         started.join().close();

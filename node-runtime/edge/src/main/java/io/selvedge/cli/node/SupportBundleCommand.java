@@ -12,9 +12,9 @@ import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.nft.NftCommand;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.IoSupplier;
-import io.selvedge.node.diagnostics.FlightRecordWriter;
+import io.selvedge.node.diagnostics.TunnelFlightRecordWriter;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.socket.LineClient;
+import io.selvedge.socket.LineProtocolClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -141,7 +141,7 @@ public final class SupportBundleCommand extends CliCommand {
                 file,
                 () ->
                     new String(
-                        new LineClient(settings.socket(), TIMEOUT).request(line),
+                        new LineProtocolClient(settings.socket(), TIMEOUT).request(line),
                         StandardCharsets.UTF_8)));
     sources.put(
         "host/kernel.txt",
@@ -163,10 +163,10 @@ public final class SupportBundleCommand extends CliCommand {
           "node.log",
           outputOf(host, "journalctl", "--unit=selvedge", "--lines=5000", "--no-pager"));
     }
-    var flights = settings.dataDir().resolve(FlightRecordWriter.DIRECTORY);
+    var flights = settings.dataDir().resolve(TunnelFlightRecordWriter.DIRECTORY);
     for (var name : Objects.requireNonNullElse(flights.toFile().list(), new String[0])) {
       sources.put(
-          FlightRecordWriter.DIRECTORY + "/" + name,
+          TunnelFlightRecordWriter.DIRECTORY + "/" + name,
           () -> BoundedFileReader.tail(flights.resolve(name), LOG_MAX));
     }
     for (var daemon : CharonSettings.all(settings.dataDir(), settings.charon()).reversed()) {

@@ -10,9 +10,9 @@ import io.selvedge.cli.support.NamespaceOption;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.cli.support.SlowCommandNotice;
 import io.selvedge.json.Json;
-import io.selvedge.node.diagnostics.ConnectionTarget;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply;
+import io.selvedge.node.diagnostics.ConnectivityQueryDestination;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
-import io.selvedge.node.diagnostics.ExplainReply;
 import io.selvedge.node.diagnostics.PolicyCheckResult;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -84,9 +84,9 @@ public final class WhyNotCommand extends CliCommand {
   public Integer call() throws IOException {
 
     var request = new DiagnosticsRequest.Explain(namespace.qualify(from), target(), null);
-    ExplainReply answer;
+    ConnectivityExplanationReply answer;
     try (var _ = SlowCommandNotice.start("waiting for the nodes to respond")) {
-      answer = api.query(request, ExplainReply.class);
+      answer = api.query(request, ConnectivityExplanationReply.class);
     }
     output.print(
         out(),
@@ -103,9 +103,10 @@ public final class WhyNotCommand extends CliCommand {
       if (port == null && namespace.name() == null) {
         return to;
       }
-      var given = ConnectionTarget.parse(to);
+      var given = ConnectivityQueryDestination.parse(to);
       var target =
-          new ConnectionTarget(namespace.qualify(given.server()), given.port(), given.protocol());
+          new ConnectivityQueryDestination(
+              namespace.qualify(given.server()), given.port(), given.protocol());
       return (port == null ? target : target.withPort(port)).toString();
     } catch (IllegalArgumentException invalid) {
       throw new CommandException(ExitCode.USAGE, invalid);
@@ -116,7 +117,7 @@ public final class WhyNotCommand extends CliCommand {
    * Returns the exit code for a response. If a node did not respond, the result is unknown and the
    * command does not report success.
    */
-  private static ExitCode code(ExplainReply answer) {
+  private static ExitCode code(ConnectivityExplanationReply answer) {
     if (answer.broken() != null) {
       return ExitCode.FAILED;
     }
@@ -131,11 +132,11 @@ public final class WhyNotCommand extends CliCommand {
    * Returns the response with the internal identifiers (subjects) of the two nodes replaced by
    * their names.
    */
-  private static ExplainReply withNodeNames(ExplainReply answer) {
+  private static ConnectivityExplanationReply withNodeNames(ConnectivityExplanationReply answer) {
     var json =
         Json.write(answer)
             .replace(answer.subjects().getFirst(), answer.from())
             .replace(answer.subjects().getLast(), answer.to());
-    return Json.read(json, ExplainReply.class);
+    return Json.read(json, ConnectivityExplanationReply.class);
   }
 }

@@ -3,7 +3,7 @@
 package io.selvedge.cli.support;
 
 import com.typesafe.config.ConfigException;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -29,7 +29,7 @@ public record CommandFailure(ExitCode code, String message) {
   public static CommandFailure of(Throwable thrown) {
     return switch (thrown) {
       case CommandException expected ->
-          new CommandFailure(expected.code(), Texts.message(expected));
+          new CommandFailure(expected.code(), TextFormatting.message(expected));
       case UncheckedIOException wrapped -> of(Objects.requireNonNull(wrapped.getCause()));
       case NoSuchFileException missing ->
           new CommandFailure(ExitCode.NOT_FOUND, missing.getFile() + " does not exist");
@@ -43,7 +43,8 @@ public record CommandFailure(ExitCode code, String message) {
               existing.getFile() + " already exists: remove it or choose another path");
       case NotDirectoryException file ->
           new CommandFailure(ExitCode.FAILED, file.getFile() + " is not a directory");
-      case FileSystemException other -> new CommandFailure(ExitCode.FAILED, Texts.message(other));
+      case FileSystemException other ->
+          new CommandFailure(ExitCode.FAILED, TextFormatting.message(other));
       case FileNotFoundException missing ->
           new CommandFailure(ExitCode.NOT_FOUND, firstLine(missing));
       case ConnectException unreachable ->
@@ -77,7 +78,7 @@ public record CommandFailure(ExitCode code, String message) {
    * details that do not help users.
    */
   public static String firstLine(Throwable thrown) {
-    return Texts.message(thrown).lines().findFirst().orElse(thrown.toString());
+    return TextFormatting.message(thrown).lines().findFirst().orElse(thrown.toString());
   }
 
   private static String bugMessage(Throwable thrown) {

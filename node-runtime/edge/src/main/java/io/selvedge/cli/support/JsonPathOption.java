@@ -3,7 +3,7 @@
 package io.selvedge.cli.support;
 
 import io.selvedge.json.Json;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ public final class JsonPathOption {
             values.apply(value).map(JsonPathOption::text).collect(Collectors.joining(" ")));
       }
     }
-    return value -> Texts.join("", parts, part -> part.apply(value));
+    return value -> TextFormatting.join("", parts, part -> part.apply(value));
   }
 
   private static Function<Object, Stream<Object>> path(String text) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import io.selvedge.node.diagnostics.PolicySummary;
+import io.selvedge.node.diagnostics.PolicyEnforcementSummary;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -14,7 +14,7 @@ public final class PolicyStatusTable {
   private PolicyStatusTable() {}
 
   /** Returns whether a node has policies, or has pods that are affected without policies. */
-  public static boolean isRelevant(PolicySummary policy) {
+  public static boolean isRelevant(PolicyEnforcementSummary policy) {
     return (policy.policies() != null && policy.policies() > 0)
         || Set.of("closed", "failed").contains(policy.state());
   }
@@ -25,7 +25,7 @@ public final class PolicyStatusTable {
    *
    * @param nodes the summary of each node, by name
    */
-  public static String of(Map<String, PolicySummary> nodes) {
+  public static String of(Map<String, PolicyEnforcementSummary> nodes) {
     var table =
         new TextTable(
             "NODE",

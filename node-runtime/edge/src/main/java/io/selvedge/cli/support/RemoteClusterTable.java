@@ -4,7 +4,7 @@ package io.selvedge.cli.support;
 
 import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.model.EnumNames;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.RemoteClusterReport;
 import java.util.List;
 
@@ -69,7 +69,7 @@ public record RemoteClusterTable(List<RemoteClusterReport> clusters) {
       case "down" ->
           cluster.dataAgeSeconds() == null
               ? "age unknown"
-              : Texts.age(cluster.dataAgeSeconds()) + " old";
+              : TextFormatting.age(cluster.dataAgeSeconds()) + " old";
       default -> "";
     };
   }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -105,7 +105,8 @@ public final class TextTable {
         .limit(SUMMARY_ROWS / 2)
         .forEach(shown::row);
     counts.remove("");
-    var states = Texts.join(", ", counts.entrySet(), each -> each.getValue() + " " + each.getKey());
+    var states =
+        TextFormatting.join(", ", counts.entrySet(), each -> each.getValue() + " " + each.getKey());
     return "%s%d of %d %s are shown%s; use -o wide to list all\n"
         .formatted(
             shown.toCompactString(),

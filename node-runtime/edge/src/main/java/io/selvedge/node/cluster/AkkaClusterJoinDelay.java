@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.cluster;
 
-import io.selvedge.node.status.StatusRegistry.PeerPaths;
+import io.selvedge.node.status.NodeStatusRegistry.PeerPaths;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
 import java.time.Duration;

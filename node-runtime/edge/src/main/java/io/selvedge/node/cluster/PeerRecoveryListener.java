@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.cluster;
 
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.paths.PathHealth;
 import java.util.HashSet;
 import java.util.Set;
@@ -13,18 +13,18 @@ import java.util.function.Consumer;
  * Watches health probe results and notifies a listener of peers that have recovered after being
  * down. Not thread-safe.
  */
-public final class PeerRecoveryListener implements Consumer<NodeInput> {
-  private final Consumer<Set<Subject>> listener;
-  private final Set<Subject> down = new HashSet<>();
+public final class PeerRecoveryListener implements Consumer<NodeAgentInputEvent> {
+  private final Consumer<Set<RecordSubjectId>> listener;
+  private final Set<RecordSubjectId> down = new HashSet<>();
 
-  public PeerRecoveryListener(Consumer<Set<Subject>> listener) {
+  public PeerRecoveryListener(Consumer<Set<RecordSubjectId>> listener) {
     this.listener = listener;
   }
 
   @Override
-  public void accept(NodeInput input) {
-    if (input instanceof NodeInput.PeersProbed(var peers)) {
-      var recovered = new HashSet<Subject>();
+  public void accept(NodeAgentInputEvent input) {
+    if (input instanceof NodeAgentInputEvent.PeersProbed(var peers)) {
+      var recovered = new HashSet<RecordSubjectId>();
       down.retainAll(peers.keySet());
       peers.forEach((peer, probed) -> {
         if (probed.health() == PathHealth.DOWN) {

@@ -3,8 +3,8 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.diagnostics.ConnectionEndLocator.LocatedEnd;
-import io.selvedge.plan.policy.EquivalentPortRange;
+import io.selvedge.node.diagnostics.ConnectionEndpointResolver.LocatedEnd;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * @param note explains an address that the user may not expect; empty if there is none
  */
 record ConnectionPolicyQuery(
-    LocatedEnd client, LocatedEnd server, @Nullable EquivalentPortRange port, String note) {
+    LocatedEnd client, LocatedEnd server, @Nullable PolicyPortEquivalenceClass port, String note) {
   /** Returns the connection that leaves the client, given the server that it finally reaches. */
   static ConnectionPolicyQuery egress(
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       LocatedEnd client,
       LocatedEnd server,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       @Nullable ConnectionPolicyQuery nodePort) {
     if (nodePort != null && !Objects.equals(client.node(), nodePort.server().node())) {
       return egress(locator, client, nodePort.server(), nodePort.port(), null);
@@ -51,10 +51,10 @@ record ConnectionPolicyQuery(
 
   /** Returns the connection that arrives at the server. */
   static ConnectionPolicyQuery ingress(
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       LocatedEnd client,
       LocatedEnd server,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       @Nullable ConnectionPolicyQuery nodePort) {
     var entry = nodePort == null ? null : nodePort.server().node();
     var source = client;
@@ -81,7 +81,7 @@ record ConnectionPolicyQuery(
   }
 
   /** Returns whether a connection to the address of a node enters that node through a tunnel. */
-  boolean usesTunnel(ConnectionEndLocator locator) {
+  boolean usesTunnel(ConnectionEndpointResolver locator) {
     var address = addresses().getLast();
     return client.node() != null
         && server.node() != null

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A diagnostic request from an operator or a controller, received on the node's socket or through
- * the HTTP API. Other nodes cannot send these requests; they send a {@link PeerRequest}.
+ * the HTTP API. Other nodes cannot send these requests; they send a {@link PeerDiagnosticsRequest}.
  */
 public sealed interface DiagnosticsRequest {
   int MAX_TIMEOUT_MILLIS = 9_999;
@@ -17,7 +17,7 @@ public sealed interface DiagnosticsRequest {
    * Explains the path between two nodes or pods, in both directions, and the decisions of the
    * network policies.
    *
-   * @param to a {@link ConnectionTarget}
+   * @param to a {@link ConnectivityQueryDestination}
    * @param within the milliseconds after which a partial answer is returned; null to wait for all
    *     nodes
    */
@@ -52,7 +52,7 @@ public sealed interface DiagnosticsRequest {
    *
    * @param recorded the audit log's inputs; if it has no observations, the previous ones are used
    */
-  record Health(HealthInputs recorded, Time time) implements DiagnosticsRequest {
+  record Health(HealthModelInputs recorded, Time time) implements DiagnosticsRequest {
     /** The time that the inputs describe. */
     public enum Time {
       PAST,

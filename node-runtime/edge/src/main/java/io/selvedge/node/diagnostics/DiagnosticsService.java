@@ -6,24 +6,24 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Checks;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Explain;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Ping;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Queries;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Resolve;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Service;
-import io.selvedge.node.diagnostics.PeerRequest.Check;
-import io.selvedge.node.diagnostics.PeerRequest.Echo;
-import io.selvedge.node.diagnostics.PeerRequest.Endpoints;
-import io.selvedge.node.diagnostics.PeerRequest.FlightRecord;
-import io.selvedge.node.diagnostics.PeerRequest.Lookup;
-import io.selvedge.node.diagnostics.PeerRequest.Path;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Check;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Echo;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Endpoints;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.FlightRecord;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Lookup;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Path;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,13 +49,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiagnosticsService {
 
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final RemoteNodeClient remoteNodes;
   private final PingService pings;
-  private final NodeStatisticsExchange statistics;
+  private final NodeStatisticsCollector statistics;
   private final NodePairDiagnostics pairs;
   private final PodConnectionDiagnostics connections;
-  private final HealthCollector health;
+  private final HealthInputsCollector health;
   private final NodeQueryRouter queryRouter;
   private final SupportBundleTransfer bundles = new SupportBundleTransfer();
 
@@ -69,7 +69,7 @@ public final class DiagnosticsService {
    * @param kubelets returns whether Kubernetes reaches each node, by name; empty without Kubernetes
    */
   public DiagnosticsService(
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       QueryTransport remoteNodes,
       EchoSender echoSender,
       PortTester portTester,
@@ -78,10 +78,10 @@ public final class DiagnosticsService {
       Supplier<Map<String, Boolean>> kubelets) {
     var nodeResolver = new NodeNameResolver(absenceReason);
     this.statusRegistry = statusRegistry;
-    this.statistics = new NodeStatisticsExchange(statusRegistry);
+    this.statistics = new NodeStatisticsCollector(statusRegistry);
     this.remoteNodes = new RemoteNodeClient(statusRegistry, remoteNodes);
     this.health =
-        new HealthCollector(statusRegistry, this.remoteNodes, statistics, problems, kubelets);
+        new HealthInputsCollector(statusRegistry, this.remoteNodes, statistics, problems, kubelets);
     this.queryRouter = new NodeQueryRouter(statusRegistry, this.remoteNodes, nodeResolver);
     this.pings = new PingService(this.remoteNodes, echoSender, portTester, nodeResolver);
     this.pairs = new NodePairDiagnostics(statusRegistry, this.remoteNodes, pings, nodeResolver);
@@ -94,7 +94,7 @@ public final class DiagnosticsService {
     health.setAuditReader(reader);
   }
 
-  public NodeStatisticsExchange statistics() {
+  public NodeStatisticsCollector statistics() {
     return statistics;
   }
 
@@ -128,7 +128,7 @@ public final class DiagnosticsService {
     // Bundles contain logs and settings, so only the node's socket serves them, and not the
     // API.
     if (uri.startsWith("/v1/bundle?")
-        && PeerRequest.parse(uri) instanceof PeerRequest.Bundle bundle) {
+        && PeerDiagnosticsRequest.parse(uri) instanceof PeerDiagnosticsRequest.Bundle bundle) {
       try {
         return Json.write(
             ApiResponse.ok(
@@ -155,7 +155,7 @@ public final class DiagnosticsService {
   public ApiResponse answer(DiagnosticsRequest request) {
     try {
       var state = state();
-      var pods = new PodDirectory(statusRegistry, state);
+      var pods = new PodNameResolver(statusRegistry, state);
       Object body =
           switch (request) {
             case Explain(var from, var to, var within) ->
@@ -198,10 +198,11 @@ public final class DiagnosticsService {
         isCloud(state, senderNode)
             || query.equals(new FlightRecord().line())
             || query.equals(new Path(senderNode.toString()).line())
-            || (query.startsWith(PeerRequest.Policy.PREFIX)
-                && PeerRequest.parse(query) instanceof PeerRequest.Policy policy
+            || (query.startsWith(PeerDiagnosticsRequest.Policy.PREFIX)
+                && PeerDiagnosticsRequest.parse(query)
+                    instanceof PeerDiagnosticsRequest.Policy policy
                 && policy.concerns(grant(state, senderNode)));
-    var request = allowed ? PeerRequest.parse(query) : null;
+    var request = allowed ? PeerDiagnosticsRequest.parse(query) : null;
     if (request == null) {
       return "";
     }
@@ -212,7 +213,8 @@ public final class DiagnosticsService {
     }
   }
 
-  private String answerRemote(ViewAndPlan state, Subject senderNode, PeerRequest request) {
+  private String answerRemote(
+      ViewAndPlan state, RecordSubjectId senderNode, PeerDiagnosticsRequest request) {
     var self = state.self();
     return switch (request) {
       case Path(var to) ->
@@ -220,14 +222,15 @@ public final class DiagnosticsService {
       case Check(var revision) ->
           Json.write(NodeObservation.local(statusRegistry, state, revision).shortened());
       case FlightRecord() ->
-          FlightRecordWriter.answer(statusRegistry.flightRecorder().of(name(state, senderNode)));
+          TunnelFlightRecordWriter.answer(
+              statusRegistry.flightRecorder().of(name(state, senderNode)));
       case Endpoints endpoints -> Json.write(queryRouter.serviceLocally(state, endpoints));
       case Lookup lookup -> Json.write(queryRouter.resolveLocally(state, lookup));
-      case PeerRequest.Bundle bundle ->
+      case PeerDiagnosticsRequest.Bundle bundle ->
           Json.write(bundles.answer(bundle, statusRegistry.supportBundle()));
       case Echo echo -> Json.write(pings.echo(state, echo));
-      case PeerRequest.Connect connect -> Json.write(pings.connect(state, connect));
-      case PeerRequest.Policy policy ->
+      case PeerDiagnosticsRequest.Connect connect -> Json.write(pings.connect(state, connect));
+      case PeerDiagnosticsRequest.Policy policy ->
           Json.write(new LocalPolicyExplainer(state, statusRegistry.policyState()).explain(policy));
     };
   }
@@ -257,14 +260,15 @@ public final class DiagnosticsService {
             .stream().map(NodeGrant::name).collect(Collectors.toSet());
     var named = new HashSet<>(selected);
     Stream.of(Objects.toString(request.query(), "").split(",", -1))
-        .limit(HealthCollector.MAX_QUERIED_EDGES)
+        .limit(HealthInputsCollector.MAX_QUERIED_EDGES)
         .forEach(named::add);
     var result = health.check(state, new QueryDeadline(request.within()), named);
     return selected.isEmpty() ? result : result.only(selected);
   }
 
   /** Returns the node with the given name, or else the nodes of the site with that name. */
-  private List<NodeGrant> select(ViewAndPlan state, Collection<Subject> visible, String name) {
+  private List<NodeGrant> select(
+      ViewAndPlan state, Collection<RecordSubjectId> visible, String name) {
     var site =
         visible.stream()
             .map(node -> grant(state, node))
@@ -282,7 +286,7 @@ public final class DiagnosticsService {
   }
 
   /** Returns all nodes on a cloud node, and otherwise only the local node. */
-  static Collection<Subject> visibleNodes(ViewAndPlan state) {
+  static Collection<RecordSubjectId> visibleNodes(ViewAndPlan state) {
     var self = state.self();
     return isCloud(state, self) ? state.view().grants().keySet() : List.of(self);
   }
@@ -290,7 +294,7 @@ public final class DiagnosticsService {
   private ViewAndPlan state() {
     var state = statusRegistry.viewAndPlan();
     if (state == null || state.ownGrant() == null) {
-      var grantFault = statusRegistry.problems().faults().get(StatusRegistry.GRANT_FAULT);
+      var grantFault = statusRegistry.problems().faults().get(NodeStatusRegistry.GRANT_FAULT);
       throw new QueryException(
           503,
           grantFault == null
@@ -300,16 +304,16 @@ public final class DiagnosticsService {
     return state;
   }
 
-  static boolean isCloud(ViewAndPlan state, Subject node) {
+  static boolean isCloud(ViewAndPlan state, RecordSubjectId node) {
     var grant = state.view().nodeGrant(node);
-    return grant != null && grant.roles().contains(Role.CLOUD);
+    return grant != null && grant.roles().contains(NodeRole.CLOUD);
   }
 
-  static String name(ViewAndPlan state, Subject node) {
+  static String name(ViewAndPlan state, RecordSubjectId node) {
     return grant(state, node).name();
   }
 
-  static NodeGrant grant(ViewAndPlan state, Subject node) {
+  static NodeGrant grant(ViewAndPlan state, RecordSubjectId node) {
     return Objects.requireNonNull(state.view().nodeGrant(node));
   }
 }

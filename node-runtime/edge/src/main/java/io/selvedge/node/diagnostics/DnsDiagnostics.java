@@ -7,19 +7,19 @@ import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.ResourceRecord;
 import io.selvedge.dns.resolve.DnsLookupResult;
+import io.selvedge.dns.resolve.DnsQueryLog;
 import io.selvedge.dns.resolve.DnsResponseSource;
-import io.selvedge.dns.resolve.QueryLog;
 import io.selvedge.dns.server.ResolvConfReader;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.status.DnsServerState;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.service.DnsRankedEndpoint;
-import io.selvedge.plan.service.EndpointSelector;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.service.ServiceEndpointSelector;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Answers diagnostic queries about a node's DNS server. */
-record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
+record DnsDiagnostics(NodeStatusRegistry statusRegistry, TrustedFabricView view) {
   /** The maximum number of records and of endpoints in a response, which bounds its size. */
   private static final int MAX_ENTRIES = 60;
 
@@ -72,7 +72,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
     return new DnsLogReply(entries.stream().map(DnsDiagnostics::query).toList());
   }
 
-  private static DnsLogReply.Entry query(QueryLog.Entry entry) {
+  private static DnsLogReply.Entry query(DnsQueryLog.Entry entry) {
     var question = entry.question();
     return new DnsLogReply.Entry(
         entry.number(),
@@ -95,7 +95,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
           text.endsWith(".")
               || name.labels().size() > NDOTS
               || name.isIn(domain)
-              || ZoneSettings.spansClusters(name);
+              || DnsZoneSettings.spansClusters(name);
       var searched =
           absolute
               ? Stream.<List<String>>of()
@@ -103,7 +103,7 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
       int number = DnsType.parse(type);
       return Stream.concat(
               searched
-                  .map(path -> domain.prepend(Immutable.concat(name.labels(), path)))
+                  .map(path -> domain.prepend(ImmutableCopies.concat(name.labels(), path)))
                   .filter(Objects::nonNull),
               Stream.of(name))
           .map(each -> new DnsQuestion(each, number))
@@ -118,12 +118,12 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
         record.name().toString(), DnsType.name(record.type()), record.value(), record.ttl());
   }
 
-  private ServiceEndpointDecision endpoint(DnsRankedEndpoint listed) {
+  private EndpointSelectionVerdict endpoint(DnsRankedEndpoint listed) {
     var verdict =
         !listed.isPublished()
             ? "excluded"
-            : listed.verdict() == EndpointSelector.Verdict.CHOSEN ? "included" : "fallback";
-    return ServiceEndpointDecision.of(
+            : listed.verdict() == ServiceEndpointSelector.Verdict.CHOSEN ? "included" : "fallback";
+    return EndpointSelectionVerdict.of(
         view, listed.candidate(), listed.candidate().address(), verdict, reason(listed), null);
   }
 
@@ -132,11 +132,11 @@ record DnsDiagnostics(StatusRegistry statusRegistry, View view) {
     if (exporter != null && exporter.isRemote()) {
       return ServiceDiagnostics.remoteReason(
           listed.isWorking() && listed.omitted()
-              ? EndpointSelector.Verdict.NOT_NEAREST
+              ? ServiceEndpointSelector.Verdict.NOT_NEAREST
               : listed.verdict(),
           exporter);
     }
-    if (listed.verdict() != EndpointSelector.Verdict.CHOSEN) {
+    if (listed.verdict() != ServiceEndpointSelector.Verdict.CHOSEN) {
       return ServiceDiagnostics.exclusionReason(listed.verdict(), listed.candidate());
     }
     var ready =

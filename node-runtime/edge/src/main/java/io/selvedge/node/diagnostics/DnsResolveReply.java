@@ -24,7 +24,7 @@ public record DnsResolveReply(
     DnsResponseSource origin,
     String rule,
     List<Answer> records,
-    List<ServiceEndpointDecision> endpoints,
+    List<EndpointSelectionVerdict> endpoints,
     int more,
     List<String> notes,
     @Nullable String podError) {

@@ -31,7 +31,7 @@ public record FabricHealth(
     List<RemoteClusterReport> clusters,
     Map<String, List<String>> communities) {
 
-  public static final FabricHealth EMPTY = HealthModel.evaluate(HealthInputs.NONE);
+  public static final FabricHealth EMPTY = HealthModel.evaluate(HealthModelInputs.NONE);
 
   /**
    * The health of a site.

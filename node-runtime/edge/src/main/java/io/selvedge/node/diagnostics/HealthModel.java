@@ -3,11 +3,11 @@
 package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
-import static io.selvedge.node.diagnostics.HealthInputs.Trait.CONNECTOR;
-import static io.selvedge.node.diagnostics.HealthInputs.Trait.EDGE;
+import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.CONNECTOR;
+import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
 
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthAssessment.Cause;
+import io.selvedge.node.diagnostics.FabricHealthAssessment.Cause;
 import io.selvedge.node.diagnostics.NodeHealth.State;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.paths.PathHealth;
@@ -24,16 +24,16 @@ import java.util.HashMap;
  */
 public final class HealthModel {
 
-  private final HealthAssessment fabric;
+  private final FabricHealthAssessment fabric;
 
-  private HealthModel(HealthAssessment fabric) {
+  private HealthModel(FabricHealthAssessment fabric) {
     this.fabric = fabric;
   }
 
-  public static FabricHealth evaluate(HealthInputs inputs) {
-    var fabric = new HealthAssessment(inputs);
+  public static FabricHealth evaluate(HealthModelInputs inputs) {
+    var fabric = new FabricHealthAssessment(inputs);
     var faults = new HealthModel(fabric);
-    var outages = new OutageRules(fabric);
+    var outages = new NodeOutageRules(fabric);
     var tunnels = new TunnelFailureRules(fabric);
 
     inputs.problems().forEach(problem -> fabric.cause(problem).namesNodes = true);

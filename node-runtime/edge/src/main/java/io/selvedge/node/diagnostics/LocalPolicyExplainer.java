@@ -2,24 +2,24 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.explain.PolicyVerdictFormatter;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.diagnostics.PolicyCheckResult.Outcome;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.node.status.PolicyEnforcementState;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.plan.policy.EquivalentPortRange;
+import io.selvedge.plan.policy.NetworkPolicyVerdict;
 import io.selvedge.plan.policy.PodByAddressResolver;
-import io.selvedge.plan.policy.PolicyConnection;
-import io.selvedge.plan.policy.PolicyConnection.End;
-import io.selvedge.plan.policy.PolicyConnection.ExemptionReason;
-import io.selvedge.plan.policy.PolicyDecision;
+import io.selvedge.plan.policy.PolicyCompilerInputs;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.ExemptionReason;
 import io.selvedge.plan.policy.PolicyEvaluator;
-import io.selvedge.plan.policy.PolicyInputs;
 import io.selvedge.plan.policy.PolicyPodAttributes;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
 import io.selvedge.plan.service.RunningPod;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ final class LocalPolicyExplainer {
     }
     resolver =
         PodByAddressResolver.of(
-            PolicyInputs.of(
+            PolicyCompilerInputs.of(
                 state.self(),
                 state.view(),
                 policyState.policies(),
@@ -69,7 +69,7 @@ final class LocalPolicyExplainer {
   }
 
   /** Returns what this node does with a connection of one of its own pods. */
-  PolicyCheckResult explain(PeerRequest.Policy request) {
+  PolicyCheckResult explain(PeerDiagnosticsRequest.Policy request) {
     var decided =
         evaluate(
             request, state.self(), resolver.end(request.client()), resolver.end(request.server()));
@@ -116,7 +116,10 @@ final class LocalPolicyExplainer {
    * @param node the node of the pod whose policies apply, or null if it is unknown
    */
   PolicyCheckResult evaluate(
-      PeerRequest.Policy request, @Nullable Subject node, End client, End server) {
+      PeerDiagnosticsRequest.Policy request,
+      @Nullable RecordSubjectId node,
+      End client,
+      End server) {
     var snapshot = policyState.policies().snapshot();
     if (snapshot == null || !snapshot.enabled()) {
       return new PolicyCheckResult(Outcome.UNKNOWN, "the network policies are not known here", "");
@@ -128,17 +131,17 @@ final class LocalPolicyExplainer {
     var serverPorts = server.pod() == null ? null : server.pod().ports();
     var spans =
         request.port() == null
-            ? EquivalentPortRange.split(
+            ? PolicyPortEquivalenceClass.split(
                 evaluator.selecting(pod, direction),
                 Objects.requireNonNullElse(serverPorts, List.of()))
             : List.of(request.port());
     var relation = relation(request, node);
-    var allowed = new ArrayList<EquivalentPortRange>();
-    PolicyDecision decision = new PolicyDecision.NoPolicy();
+    var allowed = new ArrayList<PolicyPortEquivalenceClass>();
+    NetworkPolicyVerdict decision = new NetworkPolicyVerdict.NoPolicy();
     for (var span : spans) {
       var next =
           evaluator.evaluate(
-              new PolicyConnection(client, server, span.protocol(), span.first(), relation),
+              new PolicyEvaluatedFlow(client, server, span.protocol(), span.first(), relation),
               direction);
       if (next.allowed()) {
         allowed.add(span);
@@ -146,8 +149,8 @@ final class LocalPolicyExplainer {
       decision = decision.allowed() ? next : decision;
     }
     var name = name(own);
-    var message = PolicyDecisionText.reason(decision, direction, name);
-    var fix = PolicyDecisionText.fix(decision, direction, name);
+    var message = PolicyVerdictFormatter.reason(decision, direction, name);
+    var fix = PolicyVerdictFormatter.fix(decision, direction, name);
     for (var end : List.of(client, server)) {
       var unknown = unknownLabels(end);
       if (unknown != null && (isAssumed(decision) || end.equals(own))) {
@@ -165,12 +168,12 @@ final class LocalPolicyExplainer {
         partial ? Outcome.PARTIAL : decision.allowed() ? Outcome.ALLOWED : Outcome.DENIED,
         partial
             ? "allowed on %s; otherwise, %s"
-                .formatted(EquivalentPortRange.describe(allowed, spans), message)
+                .formatted(PolicyPortEquivalenceClass.describe(allowed, spans), message)
             : message,
         fix,
-        PolicyDecisionText.tier(decision),
-        PolicyDecisionText.policies(decision),
-        decision instanceof PolicyDecision.ByRule by ? Long.valueOf(by.index()) : null,
+        PolicyVerdictFormatter.tier(decision),
+        PolicyVerdictFormatter.policies(decision),
+        decision instanceof NetworkPolicyVerdict.ByRule by ? Long.valueOf(by.index()) : null,
         Math.max(0, Instant.now().getEpochSecond() - snapshot.publishedAt()));
   }
 
@@ -181,7 +184,8 @@ final class LocalPolicyExplainer {
         && !PolicyEvaluator.of(snapshot).selecting(pod, Direction.INGRESS).isEmpty();
   }
 
-  private ExemptionReason relation(PeerRequest.Policy request, @Nullable Subject node) {
+  private ExemptionReason relation(
+      PeerDiagnosticsRequest.Policy request, @Nullable RecordSubjectId node) {
     if (request.client().equals(request.server())) {
       return ExemptionReason.SAME_POD;
     }
@@ -193,7 +197,8 @@ final class LocalPolicyExplainer {
         : ExemptionReason.FROM_OWN_NODE;
   }
 
-  private static boolean isNodeAddress(View view, Subject node, IpAddress address) {
+  private static boolean isNodeAddress(
+      TrustedFabricView view, RecordSubjectId node, IpAddress address) {
     var grant = view.nodeGrant(node);
     var endpoint = view.endpoint(node);
     return address.equals(NODE_DNS)
@@ -203,9 +208,9 @@ final class LocalPolicyExplainer {
                 || grant.podCidrs().stream().anyMatch(cidr -> cidr.gateway().equals(address))));
   }
 
-  private static boolean isAssumed(PolicyDecision decision) {
-    return (decision instanceof PolicyDecision.ByRule by && by.assumed())
-        || (decision instanceof PolicyDecision.Isolated isolated && isolated.assumed());
+  private static boolean isAssumed(NetworkPolicyVerdict decision) {
+    return (decision instanceof NetworkPolicyVerdict.ByRule by && by.assumed())
+        || (decision instanceof NetworkPolicyVerdict.Isolated isolated && isolated.assumed());
   }
 
   /** Describes what is unknown about a pod, or returns null if everything is known. */

@@ -20,7 +20,7 @@ public record NodeHealth(
     String cause,
     boolean responded,
     boolean current,
-    List<HealthInputs.Trait> traits,
+    List<HealthModelInputs.Trait> traits,
     int tunnels,
     List<String> failedPeers,
     NodeObservation.Measurements measured) {
@@ -50,12 +50,13 @@ public record NodeHealth(
 
   /** Returns whether the node is a spare that is offline, for which nothing waits. */
   public boolean isIdleSpare() {
-    return isOffline() && traits.contains(HealthInputs.Trait.SPARE);
+    return isOffline() && traits.contains(HealthModelInputs.Trait.SPARE);
   }
 
   /** Returns whether the node is offline, and has a label that makes this normal. */
   public boolean isExpectedOffline() {
-    return isIdleSpare() || (isOffline() && traits.contains(HealthInputs.Trait.EXPECTED_OFFLINE));
+    return isIdleSpare()
+        || (isOffline() && traits.contains(HealthModelInputs.Trait.EXPECTED_OFFLINE));
   }
 
   /** Returns whether the node itself is broken, and not merely affected by a peer. */

@@ -3,12 +3,12 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.explain.RemoteClusterTarget;
+import io.selvedge.explain.RemoteClusterDestination;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.DidYouMean;
 import io.selvedge.model.Payload.NodeGrant;
-import io.selvedge.model.Subject;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.function.Function;
@@ -29,7 +29,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
    * @throws QueryException if there is no such node; the message explains what happened to the
    *     node, or suggests similar names
    */
-  Subject node(ViewAndPlan state, String text) {
+  RecordSubjectId node(ViewAndPlan state, String text) {
     var node = ConnectivityExplainer.find(state.view(), text);
     if (node == null) {
       node = findMember(state, text);
@@ -66,8 +66,8 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
   }
 
   /** Returns the pods of another cluster that the text refers to, or null for any other text. */
-  @Nullable RemoteClusterTarget remote(ViewAndPlan state, String text) {
-    var target = RemoteClusterTarget.parse(state.view(), text);
+  @Nullable RemoteClusterDestination remote(ViewAndPlan state, String text) {
+    var target = RemoteClusterDestination.parse(state.view(), text);
     if (target == null
         || target.address() != null
         || state.view().clusterSet().clusters().containsKey(target.cluster())) {
@@ -82,7 +82,7 @@ record NodeNameResolver(Function<String, Optional<String>> absenceReason) {
   }
 
   /** Finds a node of this cluster by the name that it has in a Community, {@code CLUSTER.NODE}. */
-  private static @Nullable Subject findMember(ViewAndPlan state, String text) {
+  private static @Nullable RecordSubjectId findMember(ViewAndPlan state, String text) {
     var settings = state.view().fabricSettings();
     if (settings == null || !text.startsWith(settings.cluster() + ".")) {
       return null;

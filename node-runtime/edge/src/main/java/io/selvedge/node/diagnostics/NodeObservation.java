@@ -6,7 +6,7 @@ import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
@@ -97,7 +97,7 @@ public record NodeObservation(
    */
   public record Measurements(
       @Nullable Long dropped,
-      @Nullable PolicySummary networkPolicy,
+      @Nullable PolicyEnforcementSummary networkPolicy,
       boolean tcpFallback,
       @Nullable Long roundTripMillis,
       @Nullable Long lossPercent) {
@@ -124,7 +124,7 @@ public record NodeObservation(
    * @param revision the {@link NodeConfigDigest} of this node in the querying node's view
    */
   static NodeObservation local(
-      StatusRegistry status, StatusRegistry.ViewAndPlan state, String revision) {
+      NodeStatusRegistry status, NodeStatusRegistry.ViewAndPlan state, String revision) {
     var own = LocalNodeHealth.of(status);
     var problems = new LinkedHashSet<>(own.problems());
     status.problems().all().forEach(each -> problems.add(LocalNodeHealth.withCodePrefix(each)));
@@ -150,7 +150,7 @@ public record NodeObservation(
     var measured =
         new Measurements(
             status.dropped(),
-            PolicySummary.local(status),
+            PolicyEnforcementSummary.local(status),
             paths.values().stream().anyMatch(path -> path.details().tcp()),
             link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
             link.isMeasured() ? Math.round(100 * link.loss()) : null);

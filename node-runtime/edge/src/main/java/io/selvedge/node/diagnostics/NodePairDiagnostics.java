@@ -12,16 +12,16 @@ import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.explain.DeniedTrafficExplainer;
-import io.selvedge.explain.RemoteClusterTarget;
+import io.selvedge.explain.RemoteClusterDestination;
 import io.selvedge.explain.RemoteConnectivityExplainer;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.TransportProtocol;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.policy.EquivalentPortRange;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * live echo test. Thread-safe.
  */
 record NodePairDiagnostics(
-    StatusRegistry statusRegistry,
+    NodeStatusRegistry statusRegistry,
     RemoteNodeClient remoteNodes,
     PingService pings,
     NodeNameResolver nodeResolver) {
@@ -52,11 +52,11 @@ record NodePairDiagnostics(
    *
    * @param port the port to test if the destination is in another cluster, or null
    */
-  ExplainReply explain(
+  ConnectivityExplanationReply explain(
       ViewAndPlan state,
       String from,
       String to,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       QueryDeadline deadline) {
     var source = nodeResolver.remote(state, from);
     var destination = nodeResolver.remote(state, to);
@@ -129,12 +129,12 @@ record NodePairDiagnostics(
    *
    * @param inbound whether the user named the remote pods first
    */
-  private ExplainReply explainRemote(
+  private ConnectivityExplanationReply explainRemote(
       ViewAndPlan state,
-      Subject node,
-      RemoteClusterTarget target,
+      RecordSubjectId node,
+      RemoteClusterDestination target,
       boolean inbound,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       QueryDeadline deadline) {
     var name = name(state, node);
     var outbound = queryRemotePath(state, node, target, deadline);
@@ -146,7 +146,7 @@ record NodePairDiagnostics(
       // pod.
       var pinged =
           inbound && port != null
-              ? new RemoteClusterTarget(target.text(), target.cluster(), target.member(), null)
+              ? new RemoteClusterDestination(target.text(), target.cluster(), target.member(), null)
               : target;
       var echo =
           port == null || inbound || target.address() == null
@@ -172,7 +172,10 @@ record NodePairDiagnostics(
 
   /** Returns the node's own explanation, unless the records already show a failure. */
   private PathExplanation queryRemotePath(
-      ViewAndPlan state, Subject node, RemoteClusterTarget target, QueryDeadline deadline) {
+      ViewAndPlan state,
+      RecordSubjectId node,
+      RemoteClusterDestination target,
+      QueryDeadline deadline) {
     var self = state.self();
     if (node.equals(self)) {
       return explainLocally(state, target.text());
@@ -195,7 +198,7 @@ record NodePairDiagnostics(
         remoteNodes.query(
             state,
             node,
-            new PeerRequest.Path(target.text()),
+            new PeerDiagnosticsRequest.Path(target.text()),
             PathExplanation.class,
             reported -> new PathExplanation(name, target.name(), reported.links(), null),
             noResponse);
@@ -203,7 +206,10 @@ record NodePairDiagnostics(
   }
 
   private CheckResult checkRemoteEcho(
-      ViewAndPlan state, Subject node, RemoteClusterTarget target, QueryDeadline deadline) {
+      ViewAndPlan state,
+      RecordSubjectId node,
+      RemoteClusterDestination target,
+      QueryDeadline deadline) {
     var address = target.echoAddress(state.view().clusterSet(), grant(state, node).podCidrs());
     if (address == null) {
       return new CheckResult(
@@ -240,10 +246,10 @@ record NodePairDiagnostics(
   /** Tests a port instead of ping, because the other cluster's policies may allow only the port. */
   private CheckResult checkRemotePort(
       ViewAndPlan state,
-      Subject node,
+      RecordSubjectId node,
       String cluster,
       IpAddress address,
-      EquivalentPortRange port,
+      PolicyPortEquivalenceClass port,
       QueryDeadline deadline) {
     boolean tcp = port.protocol() == TransportProtocol.TCP;
     var result =
@@ -251,7 +257,10 @@ record NodePairDiagnostics(
             ? deadline
                 .await(
                     "the port test",
-                    pings.test(state, node, new PeerRequest.Connect(address, tcp, port.first())))
+                    pings.test(
+                        state,
+                        node,
+                        new PeerDiagnosticsRequest.Connect(address, tcp, port.first())))
                 .flatMap(each -> each)
                 .orElse(null)
             : null;
@@ -285,17 +294,17 @@ record NodePairDiagnostics(
   }
 
   /** Returns the advice for a blocked path. The host checks find only outbound blocks. */
-  private static String hostCheckFix(ViewAndPlan state, Subject node) {
+  private static String hostCheckFix(ViewAndPlan state, RecordSubjectId node) {
     return "run 'selvedge doctor' in both clusters; if it finds nothing, look for a firewall on %s and on the remote node that drops packets to or from the other cluster"
         .formatted(name(state, node));
   }
 
-  ExplainReply body(
+  ConnectivityExplanationReply body(
       List<String> names,
       List<String> subjects,
       List<PathExplanation> directions,
       QueryDeadline deadline) {
-    return new ExplainReply(
+    return new ConnectivityExplanationReply(
         names.getFirst(),
         names.getLast(),
         subjects,
@@ -304,7 +313,7 @@ record NodePairDiagnostics(
         deadline.pending(),
         null,
         null,
-        SelectionExplainer.explain(statusRegistry.intent(), names));
+        CommunitySelectorExplainer.explain(statusRegistry.intent(), names));
   }
 
   /**
@@ -313,8 +322,8 @@ record NodePairDiagnostics(
    */
   private static PathExplanation awaitExplanation(
       ViewAndPlan state,
-      Subject from,
-      Subject to,
+      RecordSubjectId from,
+      RecordSubjectId to,
       CompletionStage<PathExplanation> pending,
       QueryDeadline deadline) {
     var name = name(state, from);
@@ -340,7 +349,7 @@ record NodePairDiagnostics(
   private PathExplanation checkPod(
       ViewAndPlan state,
       PathExplanation direction,
-      Subject from,
+      RecordSubjectId from,
       String named,
       QueryDeadline deadline) {
     var pod = ConnectivityExplainer.address(named);
@@ -354,7 +363,7 @@ record NodePairDiagnostics(
   }
 
   private CompletionStage<PathExplanation> queryDirection(
-      ViewAndPlan state, Subject from, Subject to) {
+      ViewAndPlan state, RecordSubjectId from, RecordSubjectId to) {
     var self = state.self();
     if (from.equals(self)) {
       return CompletableFuture.completedStage(explainLocally(state, to.toString()));
@@ -380,7 +389,7 @@ record NodePairDiagnostics(
         : remoteNodes.query(
             state,
             from,
-            new PeerRequest.Path(target.toString()),
+            new PeerDiagnosticsRequest.Path(target.toString()),
             PathExplanation.class,
             reported -> new PathExplanation(fromName, toName, reported.links(), null),
             noResponse);
@@ -395,7 +404,7 @@ record NodePairDiagnostics(
             statusRegistry.tunnels().health(),
             statusRegistry.problems().faults(),
             MonotonicClock.nowMillis());
-    var remote = state.ownGrant() == null ? null : RemoteClusterTarget.parse(state.view(), to);
+    var remote = state.ownGrant() == null ? null : RemoteClusterDestination.parse(state.view(), to);
     return PathExplanation.of(
         remote == null
             ? ConnectivityExplainer.explain(now, to)

@@ -5,10 +5,10 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 
 import io.selvedge.dns.message.DomainName;
-import io.selvedge.node.diagnostics.PeerRequest.Endpoints;
-import io.selvedge.node.diagnostics.PeerRequest.Lookup;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Endpoints;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Lookup;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  * local node or a remote node. Thread-safe.
  */
 record NodeQueryRouter(
-    StatusRegistry statusRegistry, RemoteNodeClient remoteNodes, NodeNameResolver nodeResolver) {
+    NodeStatusRegistry statusRegistry,
+    RemoteNodeClient remoteNodes,
+    NodeNameResolver nodeResolver) {
   /**
    * Returns the endpoints that the local node, or the node of {@code from}, selects for a Service.
    */
@@ -52,14 +54,14 @@ record NodeQueryRouter(
   <R> R queryNode(
       ViewAndPlan state,
       @Nullable String from,
-      PeerRequest request,
+      PeerDiagnosticsRequest request,
       Class<R> type,
       Supplier<R> local) {
     var self = state.self();
     var node =
         from == null
             ? self
-            : nodeResolver.node(state, new PodDirectory(statusRegistry, state).nodeOf(from));
+            : nodeResolver.node(state, new PodNameResolver(statusRegistry, state).nodeOf(from));
     if (node.equals(self)) {
       return local.get();
     }

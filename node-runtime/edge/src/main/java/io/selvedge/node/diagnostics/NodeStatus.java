@@ -5,7 +5,7 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.driver.ipsec.EspBackend;
 import io.selvedge.membership.AkkaClusterMember;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.PolicyLatencyTracker;
 import io.selvedge.node.status.UplinkInterfaceState;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeStatus(
     String node,
-    List<Role> roles,
+    List<NodeRole> roles,
     @Nullable String site,
     @Nullable IpAddress fabricAddress,
     Map<String, Double> uptimeSeconds,
@@ -57,7 +57,7 @@ public record NodeStatus(
     @Nullable String espFallback,
     List<Uplink> uplinks,
     Map<String, Long> podAddresses,
-    PolicySummary networkPolicy,
+    PolicyEnforcementSummary networkPolicy,
     PolicyLatencyTracker.Samples policyChanges,
     Map<String, DriverOperationCounter.Entry> operations,
     Map<String, Long> rejections,

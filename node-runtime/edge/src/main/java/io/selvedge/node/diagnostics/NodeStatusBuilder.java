@@ -4,23 +4,23 @@ package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.EnumNames.kebab;
 
-import io.selvedge.driver.ipsec.EspSelection;
+import io.selvedge.driver.ipsec.ActiveEspBackend;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.json.Json;
 import io.selvedge.membership.AkkaClusterManager;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.metrics.CertificateDates;
 import io.selvedge.node.metrics.NodeMetrics;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.paths.HealthProbeHistory;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,20 +44,20 @@ public final class NodeStatusBuilder {
   private static final long STARTED = System.nanoTime();
 
   private final String name;
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final DriverOperationCounter ledger;
   private final Supplier<Duration> agentUptime;
   private final Supplier<@Nullable AkkaClusterManager> cluster;
-  private final Supplier<EspSelection> esp;
+  private final Supplier<ActiveEspBackend> esp;
   private final DropCounters drops;
 
   public NodeStatusBuilder(
       String name,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       DriverOperationCounter ledger,
       Supplier<Duration> agentUptime,
       Supplier<@Nullable AkkaClusterManager> cluster,
-      Supplier<EspSelection> esp,
+      Supplier<ActiveEspBackend> esp,
       DropCounters drops) {
     this.esp = esp;
     this.name = name;
@@ -120,7 +120,7 @@ public final class NodeStatusBuilder {
         selection.fallbackReason(),
         statusRegistry.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
         statusRegistry.podAddresses(),
-        PolicySummary.local(statusRegistry),
+        PolicyEnforcementSummary.local(statusRegistry),
         statusRegistry.policyLatencies().samples(),
         ledger.entries(),
         rejections,
@@ -145,11 +145,11 @@ public final class NodeStatusBuilder {
       return null;
     }
     var self = state.self();
-    Function<List<Subject>, List<String>> names =
+    Function<List<RecordSubjectId>, List<String>> names =
         nodes ->
             nodes.stream()
                 .flatMap(node -> Stream.ofNullable(state.plan().peers().get(node)))
-                .map(PeerPlan::name)
+                .map(PeerTunnelPlan::name)
                 .toList();
     return new NodeStatus.Connectors(
         names.apply(state.plan().assignment().preferred()),

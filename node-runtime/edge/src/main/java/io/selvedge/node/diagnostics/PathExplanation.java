@@ -7,7 +7,7 @@ import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.CheckResult;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply.FailedCheck;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

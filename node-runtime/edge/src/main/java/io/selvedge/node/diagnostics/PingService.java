@@ -6,9 +6,9 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
-import io.selvedge.node.diagnostics.PeerRequest.Echo;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Echo;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PathRttLossEstimator;
 import java.io.IOException;
@@ -45,12 +45,12 @@ final class PingService {
   private final Map<ReachabilityCheckKey, CompletableFuture<Optional<Boolean>>> runningChecks =
       new HashMap<>();
 
-  private record ReachabilityCheckKey(Subject from, IpAddress target) {}
+  private record ReachabilityCheckKey(RecordSubjectId from, IpAddress target) {}
 
   /** The reply to an {@link Echo}. A negative time means a lost request. */
   record EchoReply(List<Double> milliseconds) {}
 
-  /** The reply to a {@link PeerRequest.Connect}. */
+  /** The reply to a {@link PeerDiagnosticsRequest.Connect}. */
   record PortTestReply(PortTester.Result result) {}
 
   PingService(
@@ -88,7 +88,8 @@ final class PingService {
    * Checks whether packets currently pass between two nodes. The result is empty if the check
    * cannot be run.
    */
-  CompletableFuture<Optional<Boolean>> check(ViewAndPlan state, Subject one, Subject other) {
+  CompletableFuture<Optional<Boolean>> check(
+      ViewAndPlan state, RecordSubjectId one, RecordSubjectId other) {
 
     var self = state.self();
     var from = other.equals(self) ? other : one;
@@ -100,7 +101,7 @@ final class PingService {
    * empty if the check cannot be run.
    */
   synchronized CompletableFuture<Optional<Boolean>> check(
-      ViewAndPlan state, Subject from, IpAddress target) {
+      ViewAndPlan state, RecordSubjectId from, IpAddress target) {
     runningChecks.values().removeIf(CompletableFuture::isDone);
     Executor executor = work -> Thread.ofVirtual().name("look").start(work);
     return runningChecks
@@ -110,7 +111,7 @@ final class PingService {
         .copy();
   }
 
-  private Optional<Boolean> runCheck(ViewAndPlan state, Subject from, IpAddress target) {
+  private Optional<Boolean> runCheck(ViewAndPlan state, RecordSubjectId from, IpAddress target) {
     var self = state.self();
     if (!from.equals(self) && !DiagnosticsService.isCloud(state, self)) {
       return Optional.empty();
@@ -167,7 +168,7 @@ final class PingService {
 
   /** Tests a port from the pod network of a node. The result is empty if the test cannot be run. */
   CompletionStage<Optional<PortTester.Result>> test(
-      ViewAndPlan state, Subject from, PeerRequest.Connect request) {
+      ViewAndPlan state, RecordSubjectId from, PeerDiagnosticsRequest.Connect request) {
     return from.equals(state.self())
         ? CompletableFuture.supplyAsync(
                 () -> Optional.of(connect(state, request).result()),
@@ -183,7 +184,7 @@ final class PingService {
   }
 
   /** Tests a port of another cluster from the local node. */
-  PortTestReply connect(ViewAndPlan state, PeerRequest.Connect request) {
+  PortTestReply connect(ViewAndPlan state, PeerDiagnosticsRequest.Connect request) {
     var to = request.to();
     if (!to.isWithin(state.view().clusterSet().remoteCidrs())) {
       throw new QueryException(503, to + " is not in another cluster");
@@ -207,7 +208,7 @@ final class PingService {
     return node == null ? status.link() : status.quality(DiagnosticsService.name(state, node));
   }
 
-  private List<Double> sendPings(ViewAndPlan state, Subject from, Echo request) {
+  private List<Double> sendPings(ViewAndPlan state, RecordSubjectId from, Echo request) {
     var reply =
         from.equals(state.self())
             ? echo(state, request)
@@ -219,7 +220,7 @@ final class PingService {
    * Returns the address of the destination node's probe pod, or its fabric address if no probe
    * address is usable.
    */
-  private static IpAddress target(ViewAndPlan state, Subject from, Subject to) {
+  private static IpAddress target(ViewAndPlan state, RecordSubjectId from, RecordSubjectId to) {
     var destination = DiagnosticsService.grant(state, to);
     var sourceCidrs = DiagnosticsService.grant(state, from).podCidrs();
     return state.view().cloud().probeAddresses(destination).stream()

@@ -9,23 +9,23 @@ import static io.selvedge.node.diagnostics.DiagnosticsService.name;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.ConnectivityExplanation.CheckOutcome;
 import io.selvedge.explain.ConnectivityExplanation.Requirement;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NetworkPolicy.Direction;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.diagnostics.ConnectionEndLocator.LocatedEnd;
-import io.selvedge.node.diagnostics.ExplainReply.Backends;
-import io.selvedge.node.diagnostics.ExplainReply.ConnectionEndDecision;
-import io.selvedge.node.diagnostics.ExplainReply.FailedCheck;
-import io.selvedge.node.diagnostics.ExplainReply.PolicyDecision;
+import io.selvedge.node.diagnostics.ConnectionEndpointResolver.LocatedEnd;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply.Backends;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply.ConnectionEndDecision;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply.FailedCheck;
+import io.selvedge.node.diagnostics.ConnectivityExplanationReply.PolicyDecision;
 import io.selvedge.node.diagnostics.PolicyCheckResult.Outcome;
 import io.selvedge.node.diagnostics.ServiceEndpointsReply.PortEndpoints;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.plan.ConnectorRanker;
-import io.selvedge.plan.policy.EquivalentPortRange;
-import io.selvedge.plan.policy.PolicyConnection.End;
+import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * policies at each end. Each decision comes from the node that enforces it. Thread-safe.
  */
 record PodConnectionDiagnostics(
-    StatusRegistry statusRegistry,
+    NodeStatusRegistry statusRegistry,
     RemoteNodeClient remoteNodes,
     NodeNameResolver nodeResolver,
     NodePairDiagnostics pairs) {
@@ -54,7 +54,10 @@ record PodConnectionDiagnostics(
 
   /** The query about one end of a connection, with the result that the local node expects. */
   private record ConnectionEndQuery(
-      LocatedEnd end, PeerRequest.Policy request, PolicyCheckResult expected, String note) {}
+      LocatedEnd end,
+      PeerDiagnosticsRequest.Policy request,
+      PolicyCheckResult expected,
+      String note) {}
 
   /**
    * A connection between two ends.
@@ -68,7 +71,7 @@ record PodConnectionDiagnostics(
       LocatedEnd sender,
       LocatedEnd server,
       List<IpAddress> addresses,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       List<ConnectionEndQuery> queries) {
     boolean isExpectedToFail() {
       return queries.stream().anyMatch(query -> query.expected().state().blocks());
@@ -82,16 +85,18 @@ record PodConnectionDiagnostics(
       CompletionStage<PolicyCheckResult> result,
       PolicyCheckResult late) {}
 
-  ExplainReply explain(ViewAndPlan state, String from, String to, QueryDeadline deadline) {
-    var pods = new PodDirectory(statusRegistry, state);
+  ConnectivityExplanationReply explain(
+      ViewAndPlan state, String from, String to, QueryDeadline deadline) {
+    var pods = new PodNameResolver(statusRegistry, state);
     var given = parse(to);
     var target =
-        new ConnectionTarget(pods.complete(given.server()), given.port(), given.protocol());
+        new ConnectivityQueryDestination(
+            pods.complete(given.server()), given.port(), given.protocol());
     return explain(state, pods.complete(from), target, deadline);
   }
 
-  private ExplainReply explain(
-      ViewAndPlan state, String from, ConnectionTarget target, QueryDeadline deadline) {
+  private ConnectivityExplanationReply explain(
+      ViewAndPlan state, String from, ConnectivityQueryDestination target, QueryDeadline deadline) {
     var to = target.toString();
     if (!parse(from).port().isEmpty()) {
       throw new QueryException(
@@ -99,12 +104,12 @@ record PodConnectionDiagnostics(
     }
     boolean allPorts = target.port().isEmpty();
     boolean named =
-        ConnectionEndLocator.isPodName(state, from)
-            || ConnectionEndLocator.isPodName(state, target.server());
+        ConnectionEndpointResolver.isPodName(state, from)
+            || ConnectionEndpointResolver.isPodName(state, target.server());
     var snapshot = statusRegistry.policyState().policies().snapshot();
     if (allPorts
         && !named
-        && !ConnectionEndLocator.isServiceAddress(state, target.server())
+        && !ConnectionEndpointResolver.isServiceAddress(state, target.server())
         && (snapshot == null
             || snapshot.policies().isEmpty()
             || (ConnectivityExplainer.address(from) == null
@@ -112,7 +117,8 @@ record PodConnectionDiagnostics(
       return pairs.explain(state, from, to, null, deadline);
     }
     var local = new LocalPolicyExplainer(state, statusRegistry.policyState());
-    var locator = new ConnectionEndLocator(statusRegistry, state, nodeResolver, local.resolver());
+    var locator =
+        new ConnectionEndpointResolver(statusRegistry, state, nodeResolver, local.resolver());
     var client = locator.client(from);
     var service = ServiceBackendResolver.find(locator, client, target);
     if (service != null) {
@@ -140,10 +146,10 @@ record PodConnectionDiagnostics(
    * Explains the connections to the backends of a Service, and the path to the first backend. The
    * backends that policies probably deny are checked first.
    */
-  private ExplainReply explainService(
+  private ConnectivityExplanationReply explainService(
       ViewAndPlan state,
       LocalPolicyExplainer local,
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       LocatedEnd client,
       ServiceBackendResolver service,
       QueryDeadline deadline) {
@@ -179,7 +185,7 @@ record PodConnectionDiagnostics(
 
   /** Returns the endpoints that a node selects for a Service, or none if it cannot be queried. */
   private List<PortEndpoints> choices(
-      ViewAndPlan state, @Nullable Subject node, String service, QueryDeadline deadline) {
+      ViewAndPlan state, @Nullable RecordSubjectId node, String service, QueryDeadline deadline) {
     var self = state.self();
     if (self.equals(node)) {
       return ServiceDiagnostics.local(statusRegistry, state.view(), name(state, self), service)
@@ -193,7 +199,7 @@ record PodConnectionDiagnostics(
                 remoteNodes.query(
                     state,
                     node,
-                    new PeerRequest.Endpoints(service),
+                    new PeerDiagnosticsRequest.Endpoints(service),
                     ServiceEndpointsReply.class,
                     ServiceEndpointsReply::ports,
                     _ -> List.<PortEndpoints>of()))
@@ -202,10 +208,10 @@ record PodConnectionDiagnostics(
 
   private static Connection connection(
       LocalPolicyExplainer local,
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       LocatedEnd client,
       LocatedEnd server,
-      @Nullable EquivalentPortRange port,
+      @Nullable PolicyPortEquivalenceClass port,
       @Nullable ConnectionPolicyQuery nodePort) {
     var queries = new ArrayList<ConnectionEndQuery>();
     for (var direction : List.of(Direction.EGRESS, Direction.INGRESS)) {
@@ -217,7 +223,7 @@ record PodConnectionDiagnostics(
                 : ConnectionPolicyQuery.ingress(locator, client, server, port, nodePort);
         var addresses = flow.addresses();
         var request =
-            new PeerRequest.Policy(
+            new PeerDiagnosticsRequest.Policy(
                 direction, addresses.getFirst(), addresses.getLast(), flow.port());
         var expected =
             local.evaluate(
@@ -267,8 +273,8 @@ record PodConnectionDiagnostics(
         checks);
   }
 
-  private static ExplainReply withPolicy(
-      ExplainReply path,
+  private static ConnectivityExplanationReply withPolicy(
+      ConnectivityExplanationReply path,
       PolicyDecision policy,
       @Nullable Backends service,
       QueryDeadline deadline) {
@@ -286,7 +292,7 @@ record PodConnectionDiagnostics(
                 check.fix());
       }
     }
-    return new ExplainReply(
+    return new ConnectivityExplanationReply(
         path.from(),
         path.to(),
         path.subjects(),
@@ -298,24 +304,25 @@ record PodConnectionDiagnostics(
         path.selections());
   }
 
-  private static ConnectionTarget parse(String text) {
+  private static ConnectivityQueryDestination parse(String text) {
     try {
-      return ConnectionTarget.parse(text);
+      return ConnectivityQueryDestination.parse(text);
     } catch (IllegalArgumentException invalid) {
       throw new QueryException(400, String.valueOf(invalid.getMessage()));
     }
   }
 
-  private static EquivalentPortRange port(ConnectionTarget target, LocatedEnd server) {
+  private static PolicyPortEquivalenceClass port(
+      ConnectivityQueryDestination target, LocatedEnd server) {
     if (!target.hasNamedPort()) {
       int number = Integer.parseInt(target.port());
-      return new EquivalentPortRange(
+      return new PolicyPortEquivalenceClass(
           Objects.requireNonNullElse(target.protocol(), TransportProtocol.TCP), number, number);
     }
     return Optional.ofNullable(server.pod()).map(pod -> pod.ports()).orElse(List.of()).stream()
         .filter(port -> port.name().equals(target.port()))
         .filter(port -> target.protocol() == null || target.protocol() == port.protocol())
-        .map(port -> new EquivalentPortRange(port.protocol(), port.port(), port.port()))
+        .map(port -> new PolicyPortEquivalenceClass(port.protocol(), port.port(), port.port()))
         .findFirst()
         .orElseThrow(() ->
             new QueryException(
@@ -330,7 +337,7 @@ record PodConnectionDiagnostics(
   private List<PendingCheck> start(
       ViewAndPlan state,
       LocalPolicyExplainer local,
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       Connection connection) {
     return connection.queries().stream().map(each -> start(state, local, locator, each)).toList();
   }
@@ -339,7 +346,7 @@ record PodConnectionDiagnostics(
   private PendingCheck start(
       ViewAndPlan state,
       LocalPolicyExplainer local,
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       ConnectionEndQuery query) {
     var end = query.end();
     var request = query.request();
@@ -378,8 +385,8 @@ record PodConnectionDiagnostics(
   }
 
   private static PolicyCheckResult foreignCheck(
-      CloudNetwork.Cni cni, LocatedEnd end, PolicyCheckResult expected) {
-    if (cni == CloudNetwork.Cni.FLANNEL) {
+      CloudPodNetworkSettings.Cni cni, LocatedEnd end, PolicyCheckResult expected) {
+    if (cni == CloudPodNetworkSettings.Cni.FLANNEL) {
       return expected.asExpected(
           Outcome.UNENFORCED,
           "the pod uses Flannel, which enforces no network policies",
@@ -409,13 +416,13 @@ record PodConnectionDiagnostics(
     if (pod != null) {
       return ConnectorRanker.forReaching(state.self(), state.view()).stream()
           .findFirst()
-          .map(Subject::toString)
+          .map(RecordSubjectId::toString)
           .orElse(null);
     }
     return nodeResolver.remote(state, address.toString()) == null ? null : address.toString();
   }
 
-  private ExplainReply path(
+  private ConnectivityExplanationReply path(
       ViewAndPlan state,
       LocalPolicyExplainer local,
       Connection connection,

@@ -76,8 +76,8 @@ public record PolicyCheckResult(
   }
 
   /** Returns this decision as that of one end of a connection. */
-  ExplainReply.ConnectionEndDecision at(Direction direction, String node) {
-    return new ExplainReply.ConnectionEndDecision(
+  ConnectivityExplanationReply.ConnectionEndDecision at(Direction direction, String node) {
+    return new ConnectivityExplanationReply.ConnectionEndDecision(
         direction,
         node,
         state,

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.explain.PolicyDecisionText;
+import io.selvedge.explain.PolicyVerdictFormatter;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -33,7 +33,9 @@ public final class PolicyEnforcementGaps {
   private PolicyEnforcementGaps() {}
 
   static List<Problem> of(
-      StatusRegistry statusRegistry, View view, Map<String, NodeObservation> nodes) {
+      NodeStatusRegistry statusRegistry,
+      TrustedFabricView view,
+      Map<String, NodeObservation> nodes) {
     var findings = new ArrayList<Problem>();
     var intent = statusRegistry.intent();
     var snapshot = statusRegistry.policyState().policies().snapshot();
@@ -73,7 +75,7 @@ public final class PolicyEnforcementGaps {
         findings.add(
             reason.withPrefix(
                 "network policies are not enforced on %s: "
-                    .formatted(Texts.abbreviate(names, MAX_LISTED))));
+                    .formatted(TextFormatting.abbreviate(names, MAX_LISTED))));
       }
     }
     switch (cloud.cni()) {
@@ -107,15 +109,15 @@ public final class PolicyEnforcementGaps {
         .forEach((direction, rules) -> {
           for (int index = 0; index < rules.size(); index++) {
             var rule = rules.get(index);
-            var fields = PolicyDecisionText.unsupportedPeers(rule);
+            var fields = PolicyVerdictFormatter.unsupportedPeers(rule);
             if (!fields.isEmpty()) {
               messages.add(
                   Problem.error(
                       "rule %s[%d] of %s has the unsupported peer %s, so %s"
                           .formatted(
-                              PolicyDecisionText.name(direction),
+                              PolicyVerdictFormatter.name(direction),
                               index,
-                              PolicyDecisionText.name(policy),
+                              PolicyVerdictFormatter.name(policy),
                               fields.getFirst(),
                               rule.action() == NetworkPolicy.Action.ACCEPT
                                   ? "that peer allows nothing"

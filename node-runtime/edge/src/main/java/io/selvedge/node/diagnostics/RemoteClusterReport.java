@@ -5,14 +5,14 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.lower;
 
 import io.selvedge.explain.RemoteClusterStatus;
-import io.selvedge.explain.TranslatedPrefix;
+import io.selvedge.explain.TranslatedPodCidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
+import io.selvedge.paths.RemoteClusterEdgePath;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteEdgePath;
-import io.selvedge.replication.trust.RemoteEdgeRecordReader;
+import io.selvedge.replication.trust.RemoteClusterEdgeRecordReader;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ public record RemoteClusterReport(
     @Nullable Instant since,
     @Nullable Long dataAgeSeconds,
     @Nullable String problem,
-    List<TranslatedPrefix> translations,
+    List<TranslatedPodCidr> translations,
     List<Tunnel> tunnels,
     List<EdgePath> edges) {
   /** The limit on the pairs of edges that a cloud node lists for one cluster. */
@@ -71,7 +71,7 @@ public record RemoteClusterReport(
       String node, String peer, String path, @Nullable IpAddress address, String reason) {}
 
   /** Returns each cluster that this node should reach or does not trust. */
-  static List<RemoteClusterReport> ofNode(StatusRegistry statusRegistry) {
+  static List<RemoteClusterReport> ofNode(NodeStatusRegistry statusRegistry) {
     var state = statusRegistry.viewAndPlan();
     var paths = statusRegistry.clusters().paths();
     return state == null
@@ -82,7 +82,7 @@ public record RemoteClusterReport(
   }
 
   /** Returns every remote cluster, or on an edge those of {@link #ofNode}. */
-  static List<RemoteClusterReport> ofFabric(StatusRegistry statusRegistry) {
+  static List<RemoteClusterReport> ofFabric(NodeStatusRegistry statusRegistry) {
     var state = statusRegistry.viewAndPlan();
     var paths = statusRegistry.clusters().paths();
     return state == null
@@ -96,7 +96,7 @@ public record RemoteClusterReport(
    * Returns a connector's warnings about the clusters and remote connectors that it does not reach.
    * Only a connector knows the cause, and other nodes would merely repeat the symptom.
    */
-  static List<Problem> warnings(StatusRegistry statusRegistry, ViewAndPlan state) {
+  static List<Problem> warnings(NodeStatusRegistry statusRegistry, ViewAndPlan state) {
     var warnings = new ArrayList<Problem>();
     var planned = state.plan().clusterPaths();
     for (var path : statusRegistry.clusters().paths().values()) {
@@ -139,7 +139,7 @@ public record RemoteClusterReport(
         cluster.since(),
         age == null ? null : age.toSeconds(),
         cluster.problem(),
-        TranslatedPrefix.between(state.view().clusterSet(), cluster.name()),
+        TranslatedPodCidr.between(state.view().clusterSet(), cluster.name()),
         path == null
             ? List.of()
             : path.tunnels().stream().map(RemoteClusterReport::tunnel).toList(),
@@ -156,7 +156,7 @@ public record RemoteClusterReport(
     var own = view.nodeGrant(state.self());
     var edges = new ArrayList<EdgePath>();
     if (own != null && own.isEdge()) {
-      for (var each : path == null ? List.<RemoteEdgePath>of() : path.edges()) {
+      for (var each : path == null ? List.<RemoteClusterEdgePath>of() : path.edges()) {
         edges.add(edge(own.name(), each, each.isDirect()));
       }
       return edges;
@@ -168,27 +168,28 @@ public record RemoteClusterReport(
     }
     var shared = new TreeMap<>(home.admission().communities());
     shared.keySet().retainAll(remote.admission().communities().keySet());
-    var names = RemoteEdgeRecordReader.edgesIn(shared);
+    var names = RemoteClusterEdgeRecordReader.edgesIn(shared);
     view.grants()
         .forEach((node, grant) -> {
           var name = grant.payload().name();
-          var tunnels = names.contains(name) ? RemoteEdgeRecordReader.tunnelsOf(view, node) : null;
+          var tunnels =
+              names.contains(name) ? RemoteClusterEdgeRecordReader.tunnelsOf(view, node) : null;
           if (tunnels != null && edges.size() < MAX_EDGE_PATHS) {
-            RemoteEdgeRecordReader.of(view.clusterSet(), name).stream()
+            RemoteClusterEdgeRecordReader.of(view.clusterSet(), name).stream()
                 .filter(each -> each.cluster().equals(cluster))
                 .limit(MAX_EDGE_PATHS - edges.size())
                 .forEach(each ->
                     edges.add(
                         edge(
                             name,
-                            new RemoteEdgePath(each, null, ""),
+                            new RemoteClusterEdgePath(each, null, ""),
                             tunnels.direct().contains(each))));
           }
         });
     return edges;
   }
 
-  private static EdgePath edge(String node, RemoteEdgePath path, boolean direct) {
+  private static EdgePath edge(String node, RemoteClusterEdgePath path, boolean direct) {
     var endpoint = path.endpoint();
     return new EdgePath(
         node,

@@ -3,10 +3,10 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.json.Json;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.diagnostics.DiagnosticsService.QueryTransport;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerPath;
 import java.time.Duration;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  * Sends diagnostic queries to one node or to all nodes, and explains why a node did not respond.
  * Thread-safe.
  */
-record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport) {
+record RemoteNodeClient(NodeStatusRegistry statusRegistry, QueryTransport transport) {
   /**
    * The base timeout for a query. It allows for Akka's Artery transport to reconnect, which takes
    * up to a second.
@@ -43,13 +43,13 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
   /** Queries nodes and returns the responses that arrive before the deadline. */
   <T> List<T> queryAll(
       ViewAndPlan state,
-      Collection<Subject> all,
+      Collection<RecordSubjectId> all,
       QueryDeadline deadline,
-      Function<Subject, CompletionStage<T>> request) {
+      Function<RecordSubjectId, CompletionStage<T>> request) {
     var self = state.self();
     // An unresponsive node occupies one permit until it times out, and delays no other node.
     var permits = new Semaphore(MAX_CONCURRENT);
-    var answers = new LinkedHashMap<Subject, CompletionStage<T>>();
+    var answers = new LinkedHashMap<RecordSubjectId, CompletionStage<T>>();
     for (var node : all) {
       if (node.equals(self) || lacksTunnel(state, node)) {
         answers.put(node, request.apply(node));
@@ -70,7 +70,7 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
    * path status yet. Such a node is not queried, because Akka would keep retrying the connection
    * for a long time.
    */
-  private boolean lacksTunnel(ViewAndPlan state, Subject node) {
+  private boolean lacksTunnel(ViewAndPlan state, RecordSubjectId node) {
     var name = DiagnosticsService.name(state, node);
     var paths = statusRegistry.paths().peers();
     var path = paths.get(name);
@@ -97,8 +97,8 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
    */
   <R, T> CompletionStage<T> query(
       ViewAndPlan state,
-      Subject node,
-      PeerRequest request,
+      RecordSubjectId node,
+      PeerDiagnosticsRequest request,
       Class<R> type,
       Function<R, T> answer,
       Function<String, T> onNoResponse) {
@@ -110,7 +110,8 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
     var health = statusRegistry.tunnels().health().get(grant.name());
     boolean healthy = health != null && health.health() == PathHealth.HEALTHY;
     var timeout =
-        request instanceof PeerRequest.Echo || request instanceof PeerRequest.Connect
+        request instanceof PeerDiagnosticsRequest.Echo
+                || request instanceof PeerDiagnosticsRequest.Connect
             ? TIMEOUT.multipliedBy(4)
             : healthy ? TIMEOUT.multipliedBy(2) : TIMEOUT;
     // A query may have to reconnect, and its segments may be lost.
@@ -139,7 +140,12 @@ record RemoteNodeClient(StatusRegistry statusRegistry, QueryTransport transport)
    *
    * @param hint follows the reason for a missing reply in the message of the {@link QueryException}
    */
-  <R> R await(ViewAndPlan state, Subject node, PeerRequest request, Class<R> type, String hint) {
+  <R> R await(
+      ViewAndPlan state,
+      RecordSubjectId node,
+      PeerDiagnosticsRequest request,
+      Class<R> type,
+      String hint) {
     return this.<R, Supplier<R>>query(
             state,
             node,

@@ -3,15 +3,15 @@
 package io.selvedge.node.diagnostics;
 
 import io.selvedge.explain.ConnectivityExplainer;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.diagnostics.ConnectionEndLocator.LocatedEnd;
-import io.selvedge.node.status.StatusRegistry.ViewAndPlan;
-import io.selvedge.plan.policy.EquivalentPortRange;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.node.diagnostics.ConnectionEndpointResolver.LocatedEnd;
+import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
+import io.selvedge.plan.policy.PolicyPortEquivalenceClass;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import io.selvedge.plan.service.ServiceFrontend;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ServiceBackendResolver(
     String name,
-    EquivalentPortRange port,
+    PolicyPortEquivalenceClass port,
     List<Backend> backends,
     @Nullable ConnectionPolicyQuery nodePort) {
   /**
@@ -41,7 +41,7 @@ record ServiceBackendResolver(
    *
    * @param isReady false if Kubernetes has lost contact with its node, which may still be reachable
    */
-  record Backend(LocatedEnd server, EquivalentPortRange port, boolean isReady) {}
+  record Backend(LocatedEnd server, PolicyPortEquivalenceClass port, boolean isReady) {}
 
   /**
    * Returns the backends to which a node sends connections now. If the node has chosen none or is
@@ -53,7 +53,7 @@ record ServiceBackendResolver(
             .filter(each -> each.at().startsWith("NodePort") == (nodePort != null))
             .flatMap(each -> each.endpoints().stream())
             .filter(each -> each.verdict().equals("chosen"))
-            .map(ServiceEndpointDecision::address)
+            .map(EndpointSelectionVerdict::address)
             .collect(Collectors.toSet());
     Predicate<Backend> isChosen =
         each ->
@@ -76,7 +76,7 @@ record ServiceBackendResolver(
    * @throws QueryException if the Service has no such port or no such backend
    */
   static @Nullable ServiceBackendResolver find(
-      ConnectionEndLocator locator, LocatedEnd client, ConnectionTarget target) {
+      ConnectionEndpointResolver locator, LocatedEnd client, ConnectivityQueryDestination target) {
     var named = locator.service(target.server());
     if (named != null) {
       return of(locator, client, named, port(named, target), target, null);
@@ -105,13 +105,15 @@ record ServiceBackendResolver(
       return of(locator, client, external, port(external, target), target, null);
     }
     var state = locator.state();
-    if (number == CloudNetwork.API_RELAY_PORT
+    if (number == CloudPodNetworkSettings.API_RELAY_PORT
         && server.node() != null
         && DiagnosticsService.grant(state, server.node()).isConnector()
         && isOnEdge(state, client)
         && !locator.cloud().apiServers().isEmpty()) {
       return find(
-          locator, client, new ConnectionTarget("service/" + ServiceSpec.API_SERVER, "", null));
+          locator,
+          client,
+          new ConnectivityQueryDestination("service/" + ServiceSpec.API_SERVER, "", null));
     }
     Predicate<ServiceSpec.Port> isNodePort =
         port -> port.nodePort() == number && port.protocol().equals(protocol.name());
@@ -124,7 +126,7 @@ record ServiceBackendResolver(
         new ConnectionPolicyQuery(
             client,
             new LocatedEnd(server.name(), node, null, server.addresses()),
-            new EquivalentPortRange(protocol, number, number),
+            new PolicyPortEquivalenceClass(protocol, number, number),
             "");
     return entry.addresses().isEmpty()
         ? null
@@ -150,7 +152,7 @@ record ServiceBackendResolver(
 
   /** Returns the endpoints of a Service, which for a derived Service are those of its exports. */
   private static Collection<ServiceSpec.Pod> endpoints(
-      ConnectionEndLocator locator, ServiceSpec service) {
+      ConnectionEndpointResolver locator, ServiceSpec service) {
     var facts =
         DerivedServiceNames.isDerived(service.name())
             ? locator.statusRegistry().serviceInputs()
@@ -168,24 +170,25 @@ record ServiceBackendResolver(
 
   /** Returns the backends that a client may be connected to. */
   private static ServiceBackendResolver of(
-      ConnectionEndLocator locator,
+      ConnectionEndpointResolver locator,
       LocatedEnd client,
       ServiceSpec service,
       ServiceSpec.Port port,
-      ConnectionTarget target,
+      ConnectivityQueryDestination target,
       @Nullable ConnectionPolicyQuery nodePort) {
     var state = locator.state();
     var protocol = TransportProtocol.valueOf(port.protocol());
     var clusterIp = ConnectivityExplainer.address(target.server());
     var backends = new LinkedHashSet<Backend>();
     var facts = locator.statusRegistry().serviceInputs();
-    var frontend = new EquivalentPortRange(protocol, port.port(), port.port());
+    var frontend = new PolicyPortEquivalenceClass(protocol, port.port(), port.port());
     if (port.port() == 53
         && facts != null
         && isOnEdge(state, client)
         && !Collections.disjoint(
             service.clusterIps(),
-            PodDnsAddresses.of(facts, List.of(LocalPolicyExplainer.NODE_DNS)).clusterIps())) {
+            NodeDnsServerAddresses.of(facts, List.of(LocalPolicyExplainer.NODE_DNS))
+                .clusterIps())) {
       var dns =
           new LocatedEnd(
               "the node's DNS server", client.node(), null, List.of(LocalPolicyExplainer.NODE_DNS));
@@ -221,7 +224,7 @@ record ServiceBackendResolver(
         backends.add(
             new Backend(
                 new LocatedEnd(server.name(), server.node(), server.pod(), addresses),
-                new EquivalentPortRange(protocol, number, number),
+                new PolicyPortEquivalenceClass(protocol, number, number),
                 !attributes.unreadyByOutage()));
       }
     }
@@ -235,11 +238,11 @@ record ServiceBackendResolver(
   }
 
   /** Returns whether the target is a port number of a headless Service, and so of its pods. */
-  private static boolean isUntranslated(ServiceSpec service, ConnectionTarget target) {
+  private static boolean isUntranslated(ServiceSpec service, ConnectivityQueryDestination target) {
     return service.clusterIps().isEmpty() && !target.port().isEmpty() && !target.hasNamedPort();
   }
 
-  private static ServiceSpec.Port port(ServiceSpec service, ConnectionTarget target) {
+  private static ServiceSpec.Port port(ServiceSpec service, ConnectivityQueryDestination target) {
     var protocol = Objects.requireNonNullElse(target.protocol(), TransportProtocol.TCP).name();
     if (target.port().isEmpty() && service.ports().size() == 1) {
       return service.ports().first();
@@ -261,7 +264,8 @@ record ServiceBackendResolver(
         "specify one of the ports of Service %s with --port: %s"
             .formatted(
                 service.id(),
-                Texts.join(", ", service.ports(), port -> port.port() + "/" + port.protocol())));
+                TextFormatting.join(
+                    ", ", service.ports(), port -> port.port() + "/" + port.protocol())));
   }
 
   /** Returns whether the Communities allow traffic between the nodes of two ends. */

@@ -5,25 +5,25 @@ package io.selvedge.node.diagnostics;
 import static io.selvedge.model.EnumNames.kebab;
 
 import io.selvedge.model.DidYouMean;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.Problem;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.service.DampedPeerState;
-import io.selvedge.plan.service.EndpointCandidate;
-import io.selvedge.plan.service.EndpointSelector;
-import io.selvedge.plan.service.EndpointSelector.EvaluatedEndpoint;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.plan.service.FlapDampedLinkState;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
+import io.selvedge.plan.service.ServiceEndpointCandidate;
+import io.selvedge.plan.service.ServiceEndpointSelector;
+import io.selvedge.plan.service.ServiceEndpointSelector.EvaluatedEndpoint;
 import io.selvedge.plan.service.ServiceFrontend;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
-import io.selvedge.plan.service.ServicePlanner;
+import io.selvedge.plan.service.ServiceLoadBalancingPlanner;
 import io.selvedge.replication.service.GlobalService;
 import io.selvedge.replication.service.ImportedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,11 +49,11 @@ final class ServiceDiagnostics {
   /** The maximum number of notes of one kind in a response. */
   static final int NOTES_MAX = 10;
 
-  private final View view;
+  private final TrustedFabricView view;
   private final boolean hasKubeProxy;
   private int remaining = ENDPOINTS_MAX;
 
-  private ServiceDiagnostics(View view, boolean hasKubeProxy) {
+  private ServiceDiagnostics(TrustedFabricView view, boolean hasKubeProxy) {
     this.hasKubeProxy = hasKubeProxy;
     this.view = view;
   }
@@ -63,10 +63,10 @@ final class ServiceDiagnostics {
    *
    * @throws QueryException if the name is unknown or ambiguous; the message suggests alternatives
    */
-  static String findService(StatusRegistry.ServiceRuleInputs state, String text) {
+  static String findService(NodeStatusRegistry.ServiceRuleInputs state, String text) {
     var inputs = state.inputs();
     var ids =
-        Immutable.union(
+        ImmutableCopies.union(
             state.services().names().toList(),
             inputs == null
                 ? Set.of()
@@ -100,7 +100,7 @@ final class ServiceDiagnostics {
   }
 
   static ServiceEndpointsReply local(
-      StatusRegistry statusRegistry, View view, String node, String service) {
+      NodeStatusRegistry statusRegistry, TrustedFabricView view, String node, String service) {
     var serving = statusRegistry.serviceState();
     var trusted = serving.services().get(service);
     var locality = serving.locality();
@@ -138,7 +138,7 @@ final class ServiceDiagnostics {
                 .formatted(all.size() - shown.size()));
       }
       notes.addAll(notes(planner));
-      if (service.equals(PodDnsAddresses.KUBE_SYSTEM + "/" + PodDnsAddresses.KUBE_DNS)
+      if (service.equals(NodeDnsServerAddresses.KUBE_SYSTEM + "/" + NodeDnsServerAddresses.KUBE_DNS)
           && statusRegistry.dnsState() instanceof DnsServerState.Running) {
         notes.add(
             "on edges, and on any node while the service has no endpoints, the node's"
@@ -178,13 +178,14 @@ final class ServiceDiagnostics {
 
   /** Describes the selections of a derived Service, with their own limit on the endpoints. */
   static List<ServiceEndpointsReply.PortEndpoints> ports(
-      View view, List<ServicePlanner.FrontendSelection> all) {
+      TrustedFabricView view, List<ServiceLoadBalancingPlanner.FrontendSelection> all) {
     return (all.size() <= PORTS_MAX ? all : representatives(all))
         .stream().map(new ServiceDiagnostics(view, false)::port).toList();
   }
 
   /** Returns the reason why an endpoint of another cluster is selected or not. */
-  static String remoteReason(EndpointSelector.Verdict verdict, GlobalService.Exporter exporter) {
+  static String remoteReason(
+      ServiceEndpointSelector.Verdict verdict, GlobalService.Exporter exporter) {
     return switch (verdict) {
       case CHOSEN ->
           "in cluster "
@@ -205,7 +206,7 @@ final class ServiceDiagnostics {
     };
   }
 
-  private static boolean isShown(ServicePlanner.FrontendSelection selection) {
+  private static boolean isShown(ServiceLoadBalancingPlanner.FrontendSelection selection) {
     return selection.entry().kind() != ServiceFrontend.Kind.NODE_PORT_FROM_TUNNEL;
   }
 
@@ -213,8 +214,8 @@ final class ServiceDiagnostics {
    * Returns one port for each address and distinct selection of endpoints. Ports without a usable
    * endpoint come first, so that the limit does not hide them.
    */
-  private static List<ServicePlanner.FrontendSelection> representatives(
-      List<ServicePlanner.FrontendSelection> all) {
+  private static List<ServiceLoadBalancingPlanner.FrontendSelection> representatives(
+      List<ServiceLoadBalancingPlanner.FrontendSelection> all) {
     var seen = new HashSet<List<Object>>();
     return all.stream()
         .filter(
@@ -226,13 +227,13 @@ final class ServiceDiagnostics {
         .toList();
   }
 
-  private static boolean hasEndpoint(ServicePlanner.FrontendSelection selection) {
+  private static boolean hasEndpoint(ServiceLoadBalancingPlanner.FrontendSelection selection) {
     var evaluations = selection.selector().evaluations();
     return !evaluations.isEmpty()
-        && evaluations.getFirst().verdict() == EndpointSelector.Verdict.CHOSEN;
+        && evaluations.getFirst().verdict() == ServiceEndpointSelector.Verdict.CHOSEN;
   }
 
-  private static List<String> notes(ServicePlanner planner) {
+  private static List<String> notes(ServiceLoadBalancingPlanner planner) {
     var exposure = planner.spec().exposure();
     var notes = new ArrayList<>(Stream.ofNullable(planner.relayNote()).toList());
     addList(notes, "external IPs", exposure.externalIps());
@@ -265,7 +266,8 @@ final class ServiceDiagnostics {
     }
   }
 
-  private ServiceEndpointsReply.PortEndpoints port(ServicePlanner.FrontendSelection chosen) {
+  private ServiceEndpointsReply.PortEndpoints port(
+      ServiceLoadBalancingPlanner.FrontendSelection chosen) {
     var entry = chosen.entry();
     var evaluations = chosen.selector().evaluations();
     var shown = evaluations.subList(0, Math.min(evaluations.size(), Math.max(1, remaining)));
@@ -288,7 +290,7 @@ final class ServiceDiagnostics {
         };
     boolean none = !hasEndpoint(chosen);
     var otherwise =
-        ServicePlanner.isLeftToNetwork(chosen)
+        ServiceLoadBalancingPlanner.isLeftToNetwork(chosen)
             ? "untranslated"
             : hasKubeProxy ? "kube-proxy" : "refused";
     return new ServiceEndpointsReply.PortEndpoints(
@@ -299,15 +301,15 @@ final class ServiceDiagnostics {
         shown.stream().map(each -> endpoint(each, chosen.port(), none)).toList());
   }
 
-  private ServiceEndpointDecision endpoint(
+  private EndpointSelectionVerdict endpoint(
       EvaluatedEndpoint evaluation, ServiceSpec.Port port, boolean none) {
     var candidate = evaluation.candidate();
-    return ServiceEndpointDecision.of(
+    return EndpointSelectionVerdict.of(
         view,
         candidate,
         new ServiceFrontend.Backend(candidate.address(), candidate.pod().target(port)),
         kebab(evaluation.verdict()),
-        none && evaluation.verdict() == EndpointSelector.Verdict.NOT_NEAREST
+        none && evaluation.verdict() == ServiceEndpointSelector.Verdict.NOT_NEAREST
             ? "outside the widest scope that selvedge.io/nearest allows (this"
                 + " Service annotation limits how far away an endpoint may be)"
             : reason(evaluation),
@@ -350,7 +352,8 @@ final class ServiceDiagnostics {
   }
 
   /** Returns the reason why an endpoint was not selected. */
-  static String exclusionReason(EndpointSelector.Verdict verdict, EndpointCandidate candidate) {
+  static String exclusionReason(
+      ServiceEndpointSelector.Verdict verdict, ServiceEndpointCandidate candidate) {
     return switch (verdict) {
       case CHOSEN -> "nothing";
       case STALE ->
@@ -401,7 +404,7 @@ final class ServiceDiagnostics {
         };
     if (ofLink
         && !evaluation.candidate().isRemote()
-        && !evaluation.link().equals(DampedPeerState.STABLE)) {
+        && !evaluation.link().equals(FlapDampedLinkState.STABLE)) {
       return Instant.now().minusMillis(MonotonicClock.nowMillis() - evaluation.link().since());
     }
     return claim == null ? null : Instant.ofEpochSecond(claim.since());

@@ -33,5 +33,5 @@ public record ServiceEndpointsReply(
       boolean external,
       String rule,
       int more,
-      List<ServiceEndpointDecision> endpoints) {}
+      List<EndpointSelectionVerdict> endpoints) {}
 }

@@ -6,22 +6,22 @@ import static io.selvedge.model.EnumNames.kebab;
 import static io.selvedge.node.diagnostics.ServiceDiagnostics.ENDPOINTS_MAX;
 import static io.selvedge.node.diagnostics.ServiceDiagnostics.NOTES_MAX;
 
-import io.selvedge.model.ConditionCause;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
+import io.selvedge.model.ServiceExportConditionReason;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.diagnostics.ServiceImportsReply.ServiceImport;
 import io.selvedge.plan.service.ClusterSetServicePlanner;
 import io.selvedge.plan.service.DnsRankedEndpoint;
-import io.selvedge.plan.service.EndpointSelector.Verdict;
 import io.selvedge.plan.service.GlobalServicePlanner;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
+import io.selvedge.plan.service.ServiceEndpointSelector.Verdict;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
 import io.selvedge.replication.service.ClusterSetService;
 import io.selvedge.replication.service.GlobalService.Exporter;
 import io.selvedge.replication.service.ImportedServices;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param clusterSet null unless a cluster exports the Service to {@code clusterset.local}
  */
 record ServiceImportDiagnostics(
-    View view,
+    TrustedFabricView view,
     ServiceFrontendPlanner table,
     @Nullable ServiceSpec local,
     @Nullable GlobalServicePlanner global,
@@ -90,7 +90,7 @@ record ServiceImportDiagnostics(
         List.copyOf(service.addresses(derived == null ? null : derived.spec())),
         service.ports().stream().map(port -> port.port() + "/" + port.protocol()).toList(),
         service.exporters().stream().map(Exporter::cluster).toList(),
-        service.conflicts().stream().map(ConditionCause::reason).toList());
+        service.conflicts().stream().map(ServiceExportConditionReason::reason).toList());
   }
 
   boolean hasRemoteExporter() {
@@ -196,14 +196,14 @@ record ServiceImportDiagnostics(
   /** Describes the endpoints of a name for which this node has no service rules. */
   private ServiceEndpointsReply.PortEndpoints dnsName(
       String name, String rule, List<DnsRankedEndpoint> all) {
-    var endpoints = new ArrayList<ServiceEndpointDecision>();
+    var endpoints = new ArrayList<EndpointSelectionVerdict>();
     for (var each : all.subList(0, Math.min(all.size(), ENDPOINTS_MAX))) {
       var verdict =
           !each.isWorking()
               ? each.verdict()
               : each.isPublished() ? Verdict.CHOSEN : Verdict.NOT_NEAREST;
       endpoints.add(
-          ServiceEndpointDecision.of(
+          EndpointSelectionVerdict.of(
               view,
               each.candidate(),
               each.candidate().address(),

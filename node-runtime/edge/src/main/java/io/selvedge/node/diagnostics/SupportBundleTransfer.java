@@ -53,7 +53,7 @@ public final class SupportBundleTransfer {
   }
 
   /** Answers a request, and waits at most a second for the bundle. */
-  synchronized Part answer(PeerRequest.Bundle request, Callable<byte[]> collector) {
+  synchronized Part answer(PeerDiagnosticsRequest.Bundle request, Callable<byte[]> collector) {
     var stored = latest.get();
     if (stored == null || stored.id() != request.id()) {
       if (request.offset() != 0 || (stored != null && !stored.zip().isDone())) {
@@ -98,7 +98,8 @@ public final class SupportBundleTransfer {
       try {
         part =
             Json.fromTree(
-                cloud.get(RequestUri.of(new PeerRequest.Bundle(node, id, zip.size()))), Part.class);
+                cloud.get(RequestUri.of(new PeerDiagnosticsRequest.Bundle(node, id, zip.size()))),
+                Part.class);
         failures = 0;
       } catch (RuntimeException failed) {
         if (++failures == MAX_ATTEMPTS) {

@@ -3,13 +3,13 @@
 package io.selvedge.node.diagnostics;
 
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
-import static io.selvedge.node.diagnostics.HealthInputs.Trait.CONNECTOR;
-import static io.selvedge.node.diagnostics.HealthInputs.Trait.EDGE;
+import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.CONNECTOR;
+import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
 
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthAssessment.Cause;
-import io.selvedge.node.diagnostics.NodeContacts.Contact;
+import io.selvedge.node.diagnostics.FabricHealthAssessment.Cause;
 import io.selvedge.node.diagnostics.NodeHealth.State;
+import io.selvedge.node.diagnostics.NodeLivenessResolver.Contact;
 import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
 import io.selvedge.node.status.LocalNodeHealth;
 import java.util.Collections;
@@ -24,7 +24,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** The rules of {@link HealthModel} that give each failed or relayed tunnel to one problem. */
-record TunnelFailureRules(HealthAssessment fabric) {
+record TunnelFailureRules(FabricHealthAssessment fabric) {
 
   /** Gives each failed tunnel to a known problem of its nodes, or of the relay between them. */
   void explainTunnels() {
@@ -106,7 +106,8 @@ record TunnelFailureRules(HealthAssessment fabric) {
             ? "the tunnel between %s and %s is %s"
                 .formatted(
                     node, peer, fabric.tunnelState(node, peer).isDown() ? "down" : "degraded")
-            : "the tunnels between %s and %s fail".formatted(node, HealthAssessment.listed(peers));
+            : "the tunnels between %s and %s fail"
+                .formatted(node, FabricHealthAssessment.listed(peers));
     // A known cause is better than a symptom, and an edge knows more than its connector.
     var best =
         Stream.of(node, peer)
@@ -152,7 +153,7 @@ record TunnelFailureRules(HealthAssessment fabric) {
             Objects.requireNonNullElse(fabric.evidence(node, peer), fabric.evidence(peer, node));
         var message =
             "traffic between %s and %s falls back to the relay"
-                .formatted(node, HealthAssessment.listed(peers));
+                .formatted(node, FabricHealthAssessment.listed(peers));
         var warning = Problem.warning(message, found.fix());
         var cause = fabric.cause(warning.withCode(NodeObservation.RELAYED).aboutNode(node));
         cause.namesNodes = true;

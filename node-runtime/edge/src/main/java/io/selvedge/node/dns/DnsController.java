@@ -11,14 +11,14 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.settings.DnsSettings;
 import io.selvedge.node.status.DnsServerState;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -44,7 +44,7 @@ public final class DnsController implements AutoCloseable {
 
   private final PodDnsMonitor monitor;
   private final DnsSettings settings;
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final DnsFallbackController fallback;
   private @Nullable ServiceDnsSnapshot facts;
   private @Nullable DnsServer server;
@@ -61,7 +61,7 @@ public final class DnsController implements AutoCloseable {
   public DnsController(
       DnsSettings settings,
       Path directory,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       DnsFallbackController fallback,
       PodDnsMonitor monitor) {
     System.setProperty("io.netty.native.workdir", directory.toString());
@@ -83,7 +83,7 @@ public final class DnsController implements AutoCloseable {
       return;
     }
     var addresses = settings.addresses().stream().filter(now.plan()::hasAddress);
-    var path = PodDnsAddresses.of(now, addresses.toList());
+    var path = NodeDnsServerAddresses.of(now, addresses.toList());
     monitor.update(path);
     if (!settings.enabled()) {
       return;
@@ -149,7 +149,7 @@ public final class DnsController implements AutoCloseable {
     starting = false;
   }
 
-  private Set<ListenEndpoint> listeners(Plan plan, View view) {
+  private Set<ListenEndpoint> listeners(NodeNetworkPlan plan, TrustedFabricView view) {
     var listeners = new HashSet<ListenEndpoint>();
     for (var address : settings.addresses()) {
       if (plan.hasAddress(address)) {
@@ -172,7 +172,7 @@ public final class DnsController implements AutoCloseable {
     return listeners;
   }
 
-  private static List<IpAddress> gateways(Plan plan, NodeGrant grant) {
+  private static List<IpAddress> gateways(NodeNetworkPlan plan, NodeGrant grant) {
     return grant.podCidrs().stream().map(Cidr::gateway).filter(plan::hasAddress).toList();
   }
 
@@ -229,7 +229,7 @@ public final class DnsController implements AutoCloseable {
             "no upstream DNS server answers for %s (%s)"
                 .formatted(
                     root ? "external names" : "names in " + zone.getKey(),
-                    Texts.join(", ", zone.getValue(), ResolvConfReader::text)),
+                    TextFormatting.join(", ", zone.getValue(), ResolvConfReader::text)),
             "check these servers")
         .withDetails(
             "pods resolve only cached names",

@@ -9,9 +9,9 @@ import io.selvedge.driver.nft.service.DnsFallbackTable;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Problem;
 import io.selvedge.node.settings.DnsSettings;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.service.DnsFallbackPlan;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.socket.ExceptionLoggingScheduler;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class DnsFallbackController implements AutoCloseable {
 
   private final DnsSettings settings;
   private final DnsFallbackTable table;
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final Consumer<String> audit;
   private final ScheduledThreadPoolExecutor worker =
       new ExceptionLoggingScheduler(Thread.ofVirtual().name("dns-fallback").factory());
@@ -85,7 +85,7 @@ public final class DnsFallbackController implements AutoCloseable {
   public DnsFallbackController(
       DnsSettings settings,
       DnsFallbackTable table,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       Consumer<String> audit) {
     this.settings = settings;
     this.table = table;
@@ -132,7 +132,7 @@ public final class DnsFallbackController implements AutoCloseable {
   }
 
   /** Updates the rules and the server for other nodes. */
-  synchronized void update(ServiceDnsSnapshot now, PodDnsAddresses path) {
+  synchronized void update(ServiceDnsSnapshot now, NodeDnsServerAddresses path) {
     facts = now;
     var plan = DnsFallbackPlan.of(now, settings.fallback(), path);
     if (!plan.equals(desired)) {

@@ -12,7 +12,7 @@ import io.selvedge.driver.nft.service.DnsNatTable;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   private final Semaphore wakeUps = new Semaphore(0);
   private final AtomicBoolean tableChanged = new AtomicBoolean();
   private final Thread worker = Thread.ofVirtual().name("pod-dns").unstarted(this::run);
-  private volatile @Nullable PodDnsAddresses desired;
+  private volatile @Nullable NodeDnsServerAddresses desired;
   private volatile boolean listening;
 
   // Only the worker uses these fields.
@@ -115,7 +115,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   }
 
   /** Sets the desired path. The first call starts the monitor. */
-  synchronized void update(PodDnsAddresses path) {
+  synchronized void update(NodeDnsServerAddresses path) {
     var previous = desired;
     desired = path;
     if (previous == null) {
@@ -172,7 +172,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
   }
 
-  private void applyRules(PodDnsAddresses path) {
+  private void applyRules(NodeDnsServerAddresses path) {
     try {
       table.apply(path, tableChanged.getAndSet(false));
       problems.clear(RULES_FAULT);
@@ -183,7 +183,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     }
   }
 
-  private void probeIfDue(PodDnsAddresses path) {
+  private void probeIfDue(NodeDnsServerAddresses path) {
     if (now() < probeDue) {
       return;
     }
@@ -204,7 +204,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   }
 
   /** Returns whether a probe must include TCP. Changes of iptables-legacy cause no events. */
-  private boolean isTcpDue(PodDnsAddresses path) {
+  private boolean isTcpDue(NodeDnsServerAddresses path) {
     var before = probedState;
     probedState = List.of(path, hostChanges.getAsLong());
     return probes++ % TCP_EVERY == 0
@@ -215,7 +215,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   }
 
   private PodDnsProbe.@Nullable Failure firstFailure(
-      PodDnsAddresses path, Duration timeout, boolean tcp) {
+      NodeDnsServerAddresses path, Duration timeout, boolean tcp) {
     try {
       return probe.firstFailure(path, timeout, tcp);
     } catch (IOException noProbePod) {
@@ -226,7 +226,7 @@ public final class PodDnsMonitor implements AutoCloseable {
   }
 
   private @Nullable Problem diagnose(
-      PodDnsAddresses path, PodDnsProbe.Failure failure, List<BlockedTraffic> blocked) {
+      NodeDnsServerAddresses path, PodDnsProbe.Failure failure, List<BlockedTraffic> blocked) {
     try {
       return probe.diagnose(path, failure, blocked);
     } catch (IOException | RuntimeException failed) {

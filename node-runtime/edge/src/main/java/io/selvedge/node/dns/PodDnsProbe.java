@@ -12,10 +12,10 @@ import io.selvedge.driver.nft.NftPacketTracer;
 import io.selvedge.driver.nft.NftPacketTracer.Flow;
 import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -76,7 +76,7 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
    *
    * @throws IOException if the probe pod does not exist or has no address
    */
-  @Nullable Failure firstFailure(PodDnsAddresses path, Duration timeout, boolean tcp)
+  @Nullable Failure firstFailure(NodeDnsServerAddresses path, Duration timeout, boolean tcp)
       throws IOException {
     var targets =
         targets(path).stream()
@@ -85,9 +85,9 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
     return targets.isEmpty() ? null : pod.inside().call(() -> query(targets, timeout)).orElse(null);
   }
 
-  private static List<Target> targets(PodDnsAddresses path) {
+  private static List<Target> targets(NodeDnsServerAddresses path) {
     var targets = new ArrayList<Target>();
-    for (var to : Immutable.concat(path.servers(), path.clusterIps())) {
+    for (var to : ImmutableCopies.concat(path.servers(), path.clusterIps())) {
       boolean shared = !path.servers().contains(to);
       for (var pods : path.podsFor(to)) {
         var from = pods.probeAddress();
@@ -156,7 +156,8 @@ record PodDnsProbe(CommandRunner host, ProbePodNamespace pod) {
    * Describes a failure. If the host's firewall is the cause, it adds the drops to a list and
    * returns null. Blocks for about two seconds.
    */
-  @Nullable Problem diagnose(PodDnsAddresses path, Failure failure, List<BlockedTraffic> blocked)
+  @Nullable Problem diagnose(
+      NodeDnsServerAddresses path, Failure failure, List<BlockedTraffic> blocked)
       throws IOException {
     var target = failure.target();
     if (failure.foreign()) {

@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,7 +24,7 @@ final class ApiServerCheck implements HostCheck {
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return plan.cloud().hosts().apiRelay();
   }
 
@@ -34,7 +34,7 @@ final class ApiServerCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) {
+  public @Nullable Problem run(NodeNetworkPlan plan) {
     var relay = plan.cloud().hosts().apiRelay();
     return check(relay.servers(), relay.gateways());
   }

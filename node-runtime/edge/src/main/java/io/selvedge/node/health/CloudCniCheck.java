@@ -5,8 +5,8 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCheck {
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     var gateways = plan.cloud().gateways();
     return gateways.isEmpty() ? gateways : List.of(gateways, network.getAsLong());
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     var own = HostNetworkSettings.OWN_DEVICE_WITH_CALICO;
     for (var address : plan.cloud().gateways()) {
-      if (plan.ip().containsKey(new IpResource.Address(address, own).key())
+      if (plan.ip().containsKey(new KernelIpResource.Address(address, own).key())
           && host.run("", "ip", "-brief", "address", "show", "up", "to", "" + address)
               .lines()
               .allMatch(line -> line.isBlank() || line.startsWith(own + " "))) {

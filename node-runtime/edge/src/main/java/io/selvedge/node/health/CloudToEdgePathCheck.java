@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
-import io.selvedge.driver.nft.NftQuotaTrafficAlarm;
+import io.selvedge.driver.nft.NftQuotaTrafficDetector;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -50,12 +50,12 @@ final class CloudToEdgePathCheck implements HostCheck {
   private static final int BATCH_SIZE = 8;
 
   private final IcmpPinger pinger;
-  private final StatusRegistry status;
+  private final NodeStatusRegistry status;
 
   private final LongSupplier firewall;
 
   /** The pod CIDR of the edge that responded last, by next hop. */
-  private final Map<IpResource.NextHop, Cidr> lastResponders = new HashMap<>();
+  private final Map<KernelIpResource.NextHop, Cidr> lastResponders = new HashMap<>();
 
   /** The position of the next batch. It starts at random, so that agents probe different edges. */
   private int cursor = ThreadLocalRandom.current().nextInt(1 << 20);
@@ -65,7 +65,7 @@ final class CloudToEdgePathCheck implements HostCheck {
   /** The number of consecutive runs in which no edge responded through some next hop. */
   private int unansweredRuns;
 
-  CloudToEdgePathCheck(IcmpPinger pinger, StatusRegistry status, LongSupplier firewall) {
+  CloudToEdgePathCheck(IcmpPinger pinger, NodeStatusRegistry status, LongSupplier firewall) {
 
     this.pinger = pinger;
     this.status = status;
@@ -74,7 +74,7 @@ final class CloudToEdgePathCheck implements HostCheck {
   }
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return plan.cloud().connectorAddresses().isEmpty()
         ? List.of()
         : List.of(System.identityHashCode(plan), firewall.getAsLong());
@@ -86,7 +86,7 @@ final class CloudToEdgePathCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     int unansweredBefore = unansweredRuns;
     unansweredRuns = 0;
     var state = status.viewAndPlan();
@@ -103,9 +103,9 @@ final class CloudToEdgePathCheck implements HostCheck {
             .filter(each -> !each.payload().isEdge() && !each.payload().isConnector())
             .count();
     interval = INTERVAL_MILLIS * Math.max(1, agents / prefixes.size());
-    var byHop = new LinkedHashMap<IpResource.NextHop, List<Cidr>>();
+    var byHop = new LinkedHashMap<KernelIpResource.NextHop, List<Cidr>>();
     for (var planned : plan.ip().values()) {
-      if (planned.resource() instanceof IpResource.Route route
+      if (planned.resource() instanceof KernelIpResource.Route route
           && route.table() == HostNetworkSettings.EDGE_TABLE
           && !plan.cloud().connectorsByRemotePrefix().containsKey(route.to())) {
         var to = route.to();
@@ -138,7 +138,7 @@ final class CloudToEdgePathCheck implements HostCheck {
   }
 
   /** Probes some edges, and returns them if none responds. Otherwise returns an empty set. */
-  private Set<Cidr> probe(IpResource.NextHop hop, List<Cidr> edges) throws IOException {
+  private Set<Cidr> probe(KernelIpResource.NextHop hop, List<Cidr> edges) throws IOException {
     var batch = new LinkedHashSet<Cidr>();
     var last = lastResponders.get(hop);
     if (last != null && edges.contains(last)) {
@@ -167,7 +167,8 @@ final class CloudToEdgePathCheck implements HostCheck {
 
   /** Returns the fault for edges that do not respond, or null if they may be switched off. */
   private @Nullable Problem diagnose(
-      IpResource.NextHop hop, Set<Cidr> edges, IpAddress own, View view) throws IOException {
+      KernelIpResource.NextHop hop, Set<Cidr> edges, IpAddress own, TrustedFabricView view)
+      throws IOException {
 
     var byFabricAddress = new HashMap<IpAddress, Cidr>();
     for (var pods : edges) {
@@ -181,7 +182,8 @@ final class CloudToEdgePathCheck implements HostCheck {
     if (!running.isEmpty()) {
       var pods = Objects.requireNonNull(byFabricAddress.get(running.getFirst()));
       lastResponders.put(hop, pods);
-      var format = EchoRequestFormat.of(hop.source(), NftQuotaTrafficAlarm.AGENT_PROBE_BYTES);
+      var format =
+          IcmpEchoRequestFormat.of(hop.source(), NftQuotaTrafficDetector.AGENT_PROBE_BYTES);
       var patient = new IcmpPinger.PingSeries(format, List.of(pods.gateway()), 10, 50, 3_500);
       if (pinger.send(patient).stream().anyMatch(IcmpPinger.EchoResult::isAnswered)) {
         return null; // The link is too slow for the short timeout, or has loss.
@@ -197,7 +199,7 @@ final class CloudToEdgePathCheck implements HostCheck {
   /** Returns the addresses that respond to one of at most {@code attempts} pings. */
   private SortedSet<IpAddress> ping(IpAddress from, Collection<IpAddress> to, int attempts)
       throws IOException {
-    var format = EchoRequestFormat.of(from, NftQuotaTrafficAlarm.AGENT_PROBE_BYTES);
+    var format = IcmpEchoRequestFormat.of(from, NftQuotaTrafficDetector.AGENT_PROBE_BYTES);
     return pinger.responders(format, to, attempts, attempts == 1 ? 1_000 : 500);
   }
 }

@@ -9,7 +9,7 @@ import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.pods.RuntimeCniStatus;
 import io.selvedge.model.Problem;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements HostCheck {
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     // A runtime reads its configuration when it starts, and then creates its socket again.
     return Stream.concat(
             Stream.of(
@@ -38,7 +38,7 @@ record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements Ho
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     var conflist = settings.cniConfDir().resolve(CniDriver.FILE);
     var runtime =
         plan.cni().isEmpty() || !Files.exists(conflist) ? null : RuntimeCniStatus.read(runtimes);

@@ -5,7 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -26,7 +26,7 @@ final class ConntrackCheck implements HostCheck {
   }
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return List.of(plan.cni().isEmpty(), isFull(usage.get()));
   }
 
@@ -36,7 +36,7 @@ final class ConntrackCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) {
+  public @Nullable Problem run(NodeNetworkPlan plan) {
     try {
       if (proxiesServices && !plan.cni().isEmpty()) {
         ConntrackUsage.tune();

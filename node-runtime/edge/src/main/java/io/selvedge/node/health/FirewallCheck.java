@@ -13,13 +13,13 @@ import io.selvedge.driver.nft.NftPacketTracer.Drop;
 import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.health.HostRoutesCheck.TestFlow;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,7 +90,7 @@ final class FirewallCheck implements HostCheck {
   }
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return List.of(
         firewallChanges.getAsLong(),
         deps.monitorEvents().getAsLong(),
@@ -105,7 +105,7 @@ final class FirewallCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     long revision = firewallChanges.getAsLong();
     boolean changed = revision != checkedRevision;
     checkedRevision = revision;
@@ -115,7 +115,7 @@ final class FirewallCheck implements HostCheck {
     if (isCloudAgent) {
       blocked.addAll(observeConnectionsTo(edges, changed));
     }
-    var probe = plan.first(IpResource.ProbeNetns.class);
+    var probe = plan.first(KernelIpResource.ProbeNetns.class);
     if (probe != null && !disabled.contains(RequiredTraffic.PUBLISHED_PORTS.checkName())) {
       observePublishedPorts(probe.bridge(), changed, blocked);
     }
@@ -171,7 +171,7 @@ final class FirewallCheck implements HostCheck {
   }
 
   /** Describes the firewall that blocks the most basic traffic. The details also name any other. */
-  private Problem describe(Plan plan, List<BlockedTraffic> blocked) throws IOException {
+  private Problem describe(NodeNetworkPlan plan, List<BlockedTraffic> blocked) throws IOException {
     var firewall = new HostFirewall(deps.host());
     blocked.sort(Comparator.comparing(BlockedTraffic::traffic).thenComparing(Object::toString));
     var names = new HashMap<Drop, String>();
@@ -188,11 +188,12 @@ final class FirewallCheck implements HostCheck {
     kinds.stream()
         .filter(kind -> !kind.checkName().isEmpty())
         .forEach(kind -> details.put(kind, howToAccept(kind)));
-    var rules = FirewallAllowRules.of(plan, deps.settings(), deps.edge(), blocked);
-    var closed = FirewallAllowRules.closedPrefixes(plan, deps.edge());
+    var rules = RequiredFirewallRuleTable.of(plan, deps.settings(), deps.edge(), blocked);
+    var closed = RequiredFirewallRuleTable.closedPrefixes(plan, deps.edge());
     var problem =
         Problem.error(
-                "the host's firewall (%s) blocks %s".formatted(name, Texts.abbreviate(kinds, 4)),
+                "the host's firewall (%s) blocks %s"
+                    .formatted(name, TextFormatting.abbreviate(kinds, 4)),
                 "run: " + firewall.allowCommand(blocked, rules, closed))
             .withDetails(details.values().toArray(String[]::new));
     return blockedTraffic.equals(Set.of(RequiredTraffic.TUNNELS)) && isConnected(plan)
@@ -204,10 +205,10 @@ final class FirewallCheck implements HostCheck {
    * Returns whether a tunnel to or from a connector works. Dropped IKE packets are then no error,
    * because they may come from an unknown peer, and traffic between edges can use the relay.
    */
-  private boolean isConnected(Plan plan) {
+  private boolean isConnected(NodeNetworkPlan plan) {
     var tunnels = deps.statusRegistry().tunnels().health();
     return plan.peers().values().stream()
-        .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
+        .filter(peer -> peer.kind() == PeerTunnelPlan.PeeringReason.CONNECTOR)
         .map(peer -> tunnels.get(peer.name()))
         .anyMatch(tunnel -> tunnel != null && tunnel.health() == PathHealth.HEALTHY);
   }

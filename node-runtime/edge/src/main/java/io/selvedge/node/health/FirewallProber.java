@@ -3,7 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
 import io.selvedge.driver.nft.NftHookCounters;
@@ -156,7 +156,7 @@ record FirewallProber(
           var _ = PortChecker.unanswered(pod, ports, ROUND_MILLIS);
         }
         for (var gateway : gateways) {
-          var format = EchoRequestFormat.of(null, 0);
+          var format = IcmpEchoRequestFormat.of(null, 0);
           var _ = new SocketPinger(pod).responders(format, List.of(gateway), 1, ROUND_MILLIS);
         }
       }

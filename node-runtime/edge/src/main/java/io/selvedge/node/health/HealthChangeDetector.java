@@ -4,12 +4,12 @@ package io.selvedge.node.health;
 
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.paths.ActivePeers;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
+import io.selvedge.paths.PeerPollingSelector;
 import io.selvedge.report.HealthDebouncer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ import java.util.Set;
  */
 final class HealthChangeDetector {
   private final HealthDebouncer node = new HealthDebouncer(true);
-  private final Map<Subject, HealthDebouncer> tunnels = new HashMap<>();
+  private final Map<RecordSubjectId, HealthDebouncer> tunnels = new HashMap<>();
   private boolean firstRound = true;
 
   /**
@@ -34,13 +34,13 @@ final class HealthChangeDetector {
    * @param healths the health of each tunnel, by peer name
    * @param now the time in milliseconds on a monotonic clock
    */
-  List<NodeInput.HealthChanged> observe(
-      ActivePeers.Round round,
-      Set<Subject> probed,
+  List<NodeAgentInputEvent.HealthChanged> observe(
+      PeerPollingSelector.Round round,
+      Set<RecordSubjectId> probed,
       Map<String, PeerHealth> healths,
       LocalNodeHealth own,
       long now) {
-    var changes = new ArrayList<NodeInput.HealthChanged>();
+    var changes = new ArrayList<NodeAgentInputEvent.HealthChanged>();
     round.removed().forEach(peer -> tunnels.remove(peer.peer()));
     for (var peer : round.examined().values()) {
       var health = healths.get(peer.name());
@@ -54,14 +54,14 @@ final class HealthChangeDetector {
           && probed.contains(peer.peer())
           && (health.health() != PathHealth.UNKNOWN || health.fault() != null)) {
         for (var change : debouncer.observe(observation(health), now)) {
-          changes.add(new NodeInput.HealthChanged(peer.peer(), change));
+          changes.add(new NodeAgentInputEvent.HealthChanged(peer.peer(), change));
         }
       }
     }
     firstRound = false;
     if (own.health() != PathHealth.UNKNOWN) {
       for (var change : node.observe(observation(own), now)) {
-        changes.add(new NodeInput.HealthChanged(null, change));
+        changes.add(new NodeAgentInputEvent.HealthChanged(null, change));
       }
     }
     return changes;

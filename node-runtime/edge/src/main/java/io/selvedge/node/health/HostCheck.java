@@ -3,7 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.model.Problem;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +22,10 @@ interface HostCheck {
    * Returns a value that changes whenever the result may have changed. It is called every second,
    * possibly during a run, so it must be cheap.
    */
-  Object inputs(Plan plan);
+  Object inputs(NodeNetworkPlan plan);
 
   /** Returns the fault or warning, or null if there is none. May block for several seconds. */
-  @Nullable Problem run(Plan plan) throws IOException;
+  @Nullable Problem run(NodeNetworkPlan plan) throws IOException;
 
   /** Returns the maximum time between two runs, in milliseconds. */
   default long intervalMillis() {

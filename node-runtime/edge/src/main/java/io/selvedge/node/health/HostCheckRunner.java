@@ -5,8 +5,8 @@ package io.selvedge.node.health;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.Plan;
-import io.selvedge.ratelimit.Throttle;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import io.selvedge.ratelimit.TokenBucketRate;
 import java.io.IOException;
 import java.time.Instant;
@@ -41,8 +41,8 @@ final class HostCheckRunner {
   private final LongSupplier millis;
 
   /** Limits the runs on a host whose rules or routes change constantly to one in 10 s. */
-  private final Throttle throttle =
-      new Throttle(new TokenBucketRate(1, 10, 12), new TokenBucketRate(1, 2, 1));
+  private final DualTokenBucketThrottle throttle =
+      new DualTokenBucketThrottle(new TokenBucketRate(1, 10, 12), new TokenBucketRate(1, 2, 1));
 
   private @Nullable Object checkedInputs;
   private volatile boolean running;
@@ -66,7 +66,7 @@ final class HostCheckRunner {
   }
 
   /** Starts a run if one is due. */
-  void tick(Plan plan) {
+  void tick(NodeNetworkPlan plan) {
     var inputs = check.inputs(plan);
     long now = millis.getAsLong();
     postponed = !inputs.equals(checkedInputs);
@@ -88,7 +88,7 @@ final class HostCheckRunner {
     return !running && !postponed && dueAt - millis.getAsLong() > durationMillis;
   }
 
-  private void run(Plan plan) {
+  private void run(NodeNetworkPlan plan) {
     long delay = HostCheck.IDLE_INTERVAL_MILLIS;
     try {
       delay = publish(check.run(plan));

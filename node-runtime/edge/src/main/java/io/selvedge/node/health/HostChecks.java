@@ -13,9 +13,9 @@ import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -66,7 +66,7 @@ public final class HostChecks {
       HostPortRestorer hostPorts,
       boolean edge,
       NodeSettings settings,
-      StatusRegistry statusRegistry) {}
+      NodeStatusRegistry statusRegistry) {}
 
   public HostChecks(Dependencies deps) {
     this.deps = deps;
@@ -97,7 +97,7 @@ public final class HostChecks {
     var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
     add("conntrack", new ConntrackCheck(services.enabled(), ConntrackUsage::read));
     if (!deps.edge()) {
-      add("capacity", new CapacityCheck(status));
+      add("capacity", new CloudNodeCapacityCheck(status));
     }
     add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
     // An administrator may accept the dependency on the cloud, but never an outdated copy.
@@ -107,7 +107,7 @@ public final class HostChecks {
         new MultusCheck(settings.cniConfDir(), deps.edge() && !accepted));
     add(
         "pod-addresses",
-        new PodAddressCheck(
+        new PodIpLeakCheck(
             leases,
             new HostLocalIpamLeases(leases, services.runtimes(), services.cniResults()),
             status));
@@ -134,7 +134,7 @@ public final class HostChecks {
   }
 
   /** Starts the checks that are due for the applied plan. Does not block. */
-  void tick(Plan plan) {
+  void tick(NodeNetworkPlan plan) {
     long now = MonotonicClock.nowMillis();
     if (now < firstRunAt) {
       return;

@@ -5,7 +5,7 @@ package io.selvedge.node.health;
 import io.selvedge.driver.hostport.HostPortRestorer;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -18,12 +18,12 @@ record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, Activ
     implements HostCheck {
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return List.of(firewall.getAsLong(), plan.cni().keySet());
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     problems.set("host-port-programs", plan.cni().isEmpty() ? null : restorer.missingPrograms());
     return plan.cni().isEmpty() ? null : restorer.restore();
   }

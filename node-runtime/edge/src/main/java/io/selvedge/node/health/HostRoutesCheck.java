@@ -8,14 +8,14 @@ import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,7 +53,7 @@ final class HostRoutesCheck implements HostCheck {
               + "\\S+ proto kernel(?!.* linkdown)");
 
   private final CommandRunner host;
-  private final StatusRegistry status;
+  private final NodeStatusRegistry status;
   private final Set<String> disabledChecks;
   private final LongSupplier hostChanges;
   private final BooleanSupplier isGossipMissing;
@@ -75,7 +75,7 @@ final class HostRoutesCheck implements HostCheck {
 
   HostRoutesCheck(
       CommandRunner host,
-      StatusRegistry status,
+      NodeStatusRegistry status,
       Set<String> disabledChecks,
       LongSupplier hostChanges,
       BooleanSupplier isGossipMissing) {
@@ -92,7 +92,7 @@ final class HostRoutesCheck implements HostCheck {
   }
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return List.of(
         hostChanges.getAsLong(),
         isGossipMissing.getAsBoolean(),
@@ -101,10 +101,10 @@ final class HostRoutesCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     var flows = new ArrayList<>(gossipFlows(plan));
-    var probe = plan.first(IpResource.ProbeNetns.class);
-    var rules = plan.first(FilterResource.FixedRules.class);
+    var probe = plan.first(KernelIpResource.ProbeNetns.class);
+    var rules = plan.first(PacketFilterResource.FixedRules.class);
     if (probe == null || rules == null) {
       plan.cloud().gateways().forEach(from -> flows.addAll(remoteFlows(plan, from, null)));
       return run(flows);
@@ -197,14 +197,14 @@ final class HostRoutesCheck implements HostCheck {
             : isZero(sysctl + "rp_filter") ? null : "rp_filter=0";
     return setting == null
         ? Problem.symptom(message).withDetails("see 'ip rule' and '%s'".formatted(query))
-        : Problem.error(message, "run: sysctl -w " + Texts.shellWord(sysctl + setting));
+        : Problem.error(message, "run: sysctl -w " + TextFormatting.shellWord(sysctl + setting));
   }
 
   private boolean isZero(String sysctl) throws IOException {
     return host.attempt("sysctl", "-n", sysctl).stdout().strip().equals("0");
   }
 
-  private List<TestFlow> gossipFlows(Plan plan) {
+  private List<TestFlow> gossipFlows(NodeNetworkPlan plan) {
     var own = plan.ownAddress();
     var paths = status.paths().peers();
     return own == null
@@ -213,14 +213,15 @@ final class HostRoutesCheck implements HostCheck {
             .filter(peer ->
                 Stream.ofNullable(paths.get(peer.name()))
                     .anyMatch(path -> path.state() == PeerPath.State.UP))
-            .sorted(Comparator.comparing(PeerPlan::kind))
+            .sorted(Comparator.comparing(PeerTunnelPlan::kind))
             .limit(MAX_FLOWS)
             .map(peer -> new Flow(own, peer.address()))
             .map(flow -> new TestFlow(RequiredTraffic.GOSSIP, "fabric addresses", flow, null, null))
             .toList();
   }
 
-  private static List<TestFlow> remoteFlows(Plan plan, IpAddress from, @Nullable String bridge) {
+  private static List<TestFlow> remoteFlows(
+      NodeNetworkPlan plan, IpAddress from, @Nullable String bridge) {
     var prefixes =
         plan.clusterPaths().clusters().values().stream()
             .flatMap(each -> each.prefixes().stream())
@@ -229,13 +230,13 @@ final class HostRoutesCheck implements HostCheck {
       return List.of();
     }
     var remotes = new TreeSet<>(plan.cloud().connectorsByRemotePrefix().keySet());
-    for (var pair : plan.resources(FilterResource.AllowedCidrPair.class)) {
+    for (var pair : plan.resources(PacketFilterResource.AllowedCidrPair.class)) {
       if (pair.source().contains(from) && pair.destination().overlapsAny(prefixes)) {
         remotes.add(pair.destination());
       }
     }
     // Where a LAN overlaps another cluster, Selvedge itself routes to the LAN and reports that.
-    for (var lan : plan.resources(FilterResource.OverlappingUnderlayPrefix.class)) {
+    for (var lan : plan.resources(PacketFilterResource.OverlappingUnderlayPrefix.class)) {
       remotes.removeIf(each -> lan.cidr().contains(each.gateway()));
     }
     return remotes.stream()

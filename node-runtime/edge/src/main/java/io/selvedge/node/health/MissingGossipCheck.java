@@ -5,9 +5,9 @@ package io.selvedge.node.health;
 import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +20,12 @@ final class MissingGossipCheck implements HostCheck {
   /** The longest normal time without gossip. An idle node polls every 20 s. */
   private static final long MAX_GAP_MILLIS = 35_000;
 
-  private final StatusRegistry status;
+  private final NodeStatusRegistry status;
   private long received = -1;
   private long receivedAt;
   private volatile boolean missing;
 
-  MissingGossipCheck(StatusRegistry status) {
+  MissingGossipCheck(NodeStatusRegistry status) {
     this.status = status;
   }
 
@@ -34,7 +34,7 @@ final class MissingGossipCheck implements HostCheck {
   }
 
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     long total = status.replication().gossipStats().received();
     if (total != received
         || status.tunnels().health().values().stream()
@@ -47,7 +47,7 @@ final class MissingGossipCheck implements HostCheck {
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) {
+  public @Nullable Problem run(NodeNetworkPlan plan) {
     status.gossipRequested().compareAndSet(false, missing);
     return missing && !isExplained()
         ? Problem.warning(

@@ -4,7 +4,7 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.cni.MultusConfig;
 import io.selvedge.model.Problem;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
 /** Warns if Multus uses an outdated conflist, or makes the pods of an edge depend on the cloud. */
 record MultusCheck(Path confDir, boolean edge) implements HostCheck {
   @Override
-  public Object inputs(Plan plan) {
+  public Object inputs(NodeNetworkPlan plan) {
     return confDir.toFile().lastModified();
   }
 
   @Override
-  public @Nullable Problem run(Plan plan) throws IOException {
+  public @Nullable Problem run(NodeNetworkPlan plan) throws IOException {
     var multus =
         plan.cni().isEmpty() || !Files.isDirectory(confDir) ? null : MultusConfig.find(confDir);
     if (multus != null && multus.outdated()) {

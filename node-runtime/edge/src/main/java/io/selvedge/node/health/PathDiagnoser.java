@@ -3,7 +3,7 @@
 package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.ConntrackUsage;
@@ -16,7 +16,7 @@ import io.selvedge.driver.nft.NftPacketTracer.Results;
 import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
@@ -25,9 +25,9 @@ import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -128,7 +128,7 @@ final class PathDiagnoser {
       };
     }
 
-    static PeerDetails of(UnreachablePeer unreachable, Plan plan) {
+    static PeerDetails of(UnreachablePeer unreachable, NodeNetworkPlan plan) {
 
       var endpoints = endpoints(unreachable.peer(), plan);
       var ikeAddresses = endpoints.stream().flatMap(end -> end.remoteAddresses().stream()).toList();
@@ -144,19 +144,19 @@ final class PathDiagnoser {
      * Returns the connection to the peer, or the connections to the relays if no direct tunnel is
      * planned.
      */
-    private static List<Connection> endpoints(PeerPlan peer, Plan plan) {
+    private static List<Connection> endpoints(PeerTunnelPlan peer, NodeNetworkPlan plan) {
       var own = peer.overUdp();
       return own != null
           ? List.of(own)
           : plan.peers().values().stream()
               .filter(each -> each.daemon() == IkeDaemon.RELAY)
-              .map(PeerPlan::overUdp)
+              .map(PeerTunnelPlan::overUdp)
               .filter(Objects::nonNull)
               .toList();
     }
 
     String describePorts() {
-      return "UDP " + Texts.join(" and ", ports);
+      return "UDP " + TextFormatting.join(" and ", ports);
     }
   }
 
@@ -179,7 +179,8 @@ final class PathDiagnoser {
    * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which no
    * cause was found are omitted. The drops of the host's firewall go to the log instead.
    */
-  Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, Plan plan) throws IOException {
+  Map<String, Fault> of(List<UnreachablePeer> unreachablePeers, NodeNetworkPlan plan)
+      throws IOException {
     var cases = unreachablePeers.stream().map(each -> PeerDetails.of(each, plan)).toList();
     var tunnels =
         new TreeSet<String>(IkeWorkerDaemon.areEnabled(plan) ? IkeWorkerDaemon.DEVICES : List.of());
@@ -235,7 +236,8 @@ final class PathDiagnoser {
   }
 
   /** Returns the packets to and from a peer that the rules of other programs drop. */
-  private static List<BlockedTraffic> blockedTraffic(PeerDetails peer, Results trails, Plan plan) {
+  private static List<BlockedTraffic> blockedTraffic(
+      PeerDetails peer, Results trails, NodeNetworkPlan plan) {
     var outbound = peer.probeTarget().outbound();
     var blocked = trails.blocked(RequiredTraffic.PODS, List.of(outbound, outbound.reversed()));
     for (var pods : plan.cni().values()) {
@@ -291,7 +293,7 @@ final class PathDiagnoser {
   }
 
   private static void ping(ProbeSource from, List<IpAddress> targets) throws IOException {
-    var format = EchoRequestFormat.of(from.source(), EchoRequestFormat.USUAL_PAYLOAD_BYTES);
+    var format = IcmpEchoRequestFormat.of(from.source(), IcmpEchoRequestFormat.USUAL_PAYLOAD_BYTES);
     new SocketPinger(from.commands()).send(new IcmpPinger.PingSeries(format, targets, 4, 250, 250));
   }
 
@@ -405,7 +407,7 @@ final class PathDiagnoser {
     return problem.ports().stream().anyMatch(port -> isOpen(problem, evidence, port))
         ? describeIkeStatus(problem, evidence)
         : Problem.error(
-            "no response from %s".formatted(Texts.join(", ", problem.ikeAddresses())),
+            "no response from %s".formatted(TextFormatting.join(", ", problem.ikeAddresses())),
             "allow %s in the peer's firewall and in the network between the two nodes"
                 .formatted(problem.describePorts()));
   }
@@ -414,7 +416,7 @@ final class PathDiagnoser {
     if (problem.ikeAddresses().isEmpty()) {
       return Problem.symptom("no reply arrives");
     }
-    var addresses = Texts.join(", ", problem.ikeAddresses());
+    var addresses = TextFormatting.join(", ", problem.ikeAddresses());
     boolean ikePortOpen = isOpen(problem, evidence, problem.ports().getFirst());
     boolean natPortOpen = isOpen(problem, evidence, problem.ports().getLast());
     if (ikePortOpen && natPortOpen) {

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger.EchoResult;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.driver.icmp.SocketPinger;
@@ -10,7 +10,7 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PathRttLossEstimator;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.IpResource;
+import io.selvedge.plan.KernelIpResource;
 import java.io.IOException;
 import java.util.List;
 
@@ -88,8 +88,8 @@ final class PathMtuSearch {
       return new Result(0, 0);
     }
     var format =
-        new EchoRequestFormat(
-            ends.from().source(), tos(ends), EchoRequestFormat.USUAL_PAYLOAD_BYTES, false);
+        new IcmpEchoRequestFormat(
+            ends.from().source(), tos(ends), IcmpEchoRequestFormat.USUAL_PAYLOAD_BYTES, false);
     var estimator = new PathRttLossEstimator();
     var echoes =
         new SocketPinger(ends.from().commands())
@@ -107,7 +107,9 @@ final class PathMtuSearch {
 
   /** Returns the TOS that selects the tunnel. For a remote connector, it would select the relay. */
   private static int tos(ProbeTarget ends) {
-    return ClusterSetAdmission.CONTROL_RANGE.contains(ends.target()) ? 0 : IpResource.PROBE_TOS;
+    return ClusterSetAdmission.CONTROL_RANGE.contains(ends.target())
+        ? 0
+        : KernelIpResource.PROBE_TOS;
   }
 
   private static int largest(PacketSizeTest test) throws IOException {
@@ -137,7 +139,7 @@ final class PathMtuSearch {
   private boolean passes(ProbeTarget probe, int size, boolean betweenNodes, int attempts)
       throws IOException {
     var format =
-        new EchoRequestFormat(
+        new IcmpEchoRequestFormat(
             probe.from().source(),
             betweenNodes ? tos(probe) : 0,
             size - (probe.target().isV6() ? HEADERS_V6 : HEADERS),

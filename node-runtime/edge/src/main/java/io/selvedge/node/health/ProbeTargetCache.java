@@ -4,10 +4,10 @@ package io.selvedge.node.health;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Subject;
-import io.selvedge.plan.IpResource.ProbeNetns;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.Plan;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.plan.KernelIpResource.ProbeNetns;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class ProbeTargetCache {
   private final CommandRunner host;
   private final CommandRunner pod;
-  private final Map<Subject, List<ProbeTarget>> cache = new HashMap<>();
-  private @Nullable Plan cachedPlan;
+  private final Map<RecordSubjectId, List<ProbeTarget>> cache = new HashMap<>();
+  private @Nullable NodeNetworkPlan cachedPlan;
 
   /**
    * Creates an instance with an empty cache.
@@ -43,7 +43,7 @@ final class ProbeTargetCache {
    */
   @SuppressWarnings(
       "ReferenceEquality") // called thousands of times per second; plans rarely change
-  List<ProbeTarget> of(Plan plan, PeerPlan peer) {
+  List<ProbeTarget> of(NodeNetworkPlan plan, PeerTunnelPlan peer) {
     if (plan != cachedPlan) {
       cachedPlan = plan;
       cache.clear();
@@ -51,7 +51,7 @@ final class ProbeTargetCache {
     return cache.computeIfAbsent(peer.peer(), _ -> find(plan, peer));
   }
 
-  private List<ProbeTarget> find(Plan plan, PeerPlan peer) {
+  private List<ProbeTarget> find(NodeNetworkPlan plan, PeerTunnelPlan peer) {
     var targets = new ArrayList<ProbeTarget>();
     for (var remote : peer.pods()) {
       plan.cloud().gateways().stream()
@@ -69,7 +69,7 @@ final class ProbeTargetCache {
    * Returns the probe target between the fabric addresses of this node and the peer. May be called
    * from any thread.
    */
-  ProbeTarget betweenNodes(Plan plan, PeerPlan peer) {
+  ProbeTarget betweenNodes(NodeNetworkPlan plan, PeerTunnelPlan peer) {
     var own =
         Objects.requireNonNull(
             plan.ownAddress(),
@@ -82,11 +82,11 @@ final class ProbeTargetCache {
    * On a node with several connectors, returns the pod address that is probed behind each
    * connector, mapped to that connector's fabric address.
    */
-  Map<IpAddress, IpAddress> connectorsByTarget(Plan plan) {
+  Map<IpAddress, IpAddress> connectorsByTarget(NodeNetworkPlan plan) {
     var byPodAddress = new HashMap<IpAddress, IpAddress>();
     for (var peer : plan.peers().values()) {
       var connection = peer.connection();
-      if (peer.kind() == PeerPlan.PeeringReason.CONNECTOR
+      if (peer.kind() == PeerTunnelPlan.PeeringReason.CONNECTOR
           && connection != null
           && connection.initiator()
           && connection.transit() != null
@@ -102,7 +102,7 @@ final class ProbeTargetCache {
     return probeTarget.from().commands().equals(pod);
   }
 
-  private static Stream<IpAddress> ownPods(Plan plan) {
+  private static Stream<IpAddress> ownPods(NodeNetworkPlan plan) {
     return plan.resources(ProbeNetns.class).stream()
         .flatMap(pod -> pod.podCidrs().stream())
         .map(cidr -> Objects.requireNonNull(cidr.probeAddress()));

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Traces the traffic that a connector relays between edges, or between edges and other cloud nodes,
  * which its own probes do not cover. The trace starts when the {@link
- * NftQuotaTrafficAlarm#UNRELAYED} alarm fires, and runs for as long as the packets are dropped.
+ * NftQuotaTrafficDetector#UNRELAYED} alarm fires, and runs for as long as the packets are dropped.
  */
 public record RelayDropTracer(CommandRunner host, FirewallDropLog drops) implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(RelayDropTracer.class);

@@ -5,12 +5,12 @@ package io.selvedge.node.health;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.RemoteClusterPathPlan;
 import java.util.HashMap;
 import java.util.List;
@@ -28,12 +28,15 @@ final class RemoteClusterMtuMonitor {
   private static final String WARNING = "cluster-mtu";
 
   private final CommandRunner host;
-  private final StatusRegistry status;
-  private final Consumer<NodeInput> core;
+  private final NodeStatusRegistry status;
+  private final Consumer<NodeAgentInputEvent> core;
   private final PathMtuTracker mtus;
 
   RemoteClusterMtuMonitor(
-      CommandRunner host, StatusRegistry status, Consumer<NodeInput> core, BooleanSupplier idle) {
+      CommandRunner host,
+      NodeStatusRegistry status,
+      Consumer<NodeAgentInputEvent> core,
+      BooleanSupplier idle) {
     this.host = host;
     this.status = status;
     this.core = core;
@@ -41,13 +44,13 @@ final class RemoteClusterMtuMonitor {
     this.mtus = new PathMtuTracker(_ -> !idle.getAsBoolean());
   }
 
-  boolean isDue(Plan plan) {
+  boolean isDue(NodeNetworkPlan plan) {
     return working(plan).keySet().stream()
         .anyMatch(path -> mtus.isDue(path, MonotonicClock.nowMillis()));
   }
 
   /** Requests the measurements that are due, and reports the tunnels with a small MTU. */
-  void request(Plan plan, DiagnosisQueue tasks) {
+  void request(NodeNetworkPlan plan, DiagnosisQueue tasks) {
     var planned = new TreeSet<String>();
     plan.clusterPaths().tunnels().forEach(tunnel -> planned.add(tunnel.id()));
     plan.clusterPaths().edges().values().forEach(edge -> planned.add(edge.name()));
@@ -64,7 +67,8 @@ final class RemoteClusterMtuMonitor {
                 },
                 result -> {
                   if (mtus.store(path, result, MonotonicClock.nowMillis())) {
-                    core.accept(new NodeInput.PathMtuMeasured(ends.target(), result.tunnel()));
+                    core.accept(
+                        new NodeAgentInputEvent.PathMtuMeasured(ends.target(), result.tunnel()));
                   }
                 });
           }
@@ -83,7 +87,7 @@ final class RemoteClusterMtuMonitor {
   }
 
   /** Returns the tunnels that are in use. A new remote endpoint counts as a new path. */
-  private Map<PeerPath, ProbeTarget> working(Plan plan) {
+  private Map<PeerPath, ProbeTarget> working(NodeNetworkPlan plan) {
     var tunnels = new HashMap<PeerPath, ProbeTarget>();
     var planned = plan.clusterPaths();
     for (var cluster : status.clusters().paths().values()) {

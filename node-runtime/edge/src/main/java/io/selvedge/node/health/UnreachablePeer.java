@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.health;
 
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 
 /**
  * A peer with a connectivity problem that needs to be diagnosed.
@@ -11,7 +11,8 @@ import io.selvedge.plan.PeerPlan;
  * @param wasReachable whether a probe to this target was ever answered; if not, the tunnel may
  *     still be starting
  */
-record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget probeTarget, boolean wasReachable) {
+record UnreachablePeer(
+    PeerTunnelPlan peer, Kind kind, ProbeTarget probeTarget, boolean wasReachable) {
   /** The part of the connectivity to a peer that is failing. */
   enum Kind {
     TUNNEL,

@@ -2,29 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.install;
 
+import io.selvedge.driver.BridgePortPodResolver;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
-import io.selvedge.driver.PodAttachmentSource;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.cni.CniDriver;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.ip.TunnelRouteDriver;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.nft.BootFilterDriver;
+import io.selvedge.driver.nft.BootFirewallDriver;
 import io.selvedge.driver.nft.BootPacketFilter;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
 import io.selvedge.driver.nft.policy.NftPolicyTable;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -45,7 +45,7 @@ public final class HostInstaller {
    * Returns the file from which the firewall is loaded at boot. The node agent updates this file.
    */
   public static Path bootFilterFile(NodeSettings settings) {
-    return settings.dataDir().toAbsolutePath().resolve(BootFilterDriver.FILE);
+    return settings.dataDir().toAbsolutePath().resolve(BootFirewallDriver.FILE);
   }
 
   /**
@@ -58,9 +58,9 @@ public final class HostInstaller {
     var identity = NodeIdentity.load(enrollment);
     var decoded = SignedRecordFilters.decoded(identity.records());
     var plan =
-        Planner.plan(
+        NodeNetworkPlanner.plan(
             identity.subject(),
-            View.of(decoded, identity.root()),
+            TrustedFabricView.of(decoded, identity.root()),
             settings.hostConfig(identity.grant().roles()));
     return BootPacketFilter.of(plan).values().stream()
         .map(planned -> planned.resource().script())
@@ -92,12 +92,12 @@ public final class HostInstaller {
     for (var bridge : bridges(host)) {
       host.run("", "ip", "link", "del", "dev", bridge);
     }
-    clear(new PathRouteDriver(host));
+    clear(new TunnelRouteDriver(host));
     var probe = new ProbePodNamespace(host, settings.probeNamespace());
-    clear(new IpDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
+    clear(new IpCommandDriver(host, new TreeSet<>(), new TreeSet<>(), probe));
     probe.remove();
     new SysctlBackup(data).restore();
-    clear(new BootFilterDriver(data));
+    clear(new BootFirewallDriver(data));
     try (var nftables = new Nftables(host)) {
       for (var table : List.of(NftTableName.values()).reversed()) {
         nftables.delete(table);
@@ -107,7 +107,7 @@ public final class HostInstaller {
 
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK));
     delete(settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK + ".released"));
-    delete(settings.cniIpamDir().resolve(PodAttachmentSource.DIRECTORY));
+    delete(settings.cniIpamDir().resolve(BridgePortPodResolver.DIRECTORY));
   }
 
   /** Deletes a file, or a directory with all its content. Symbolic links are not followed. */
@@ -129,12 +129,13 @@ public final class HostInstaller {
   private static List<String> bridges(CommandRunner host) throws IOException {
     return host.run("", "ip", "-o", "link", "show", "type", "bridge")
         .lines()
-        .filter(line -> line.strip().endsWith("alias " + IpDriver.PODS_ALIAS))
+        .filter(line -> line.strip().endsWith("alias " + IpCommandDriver.PODS_ALIAS))
         .map(line -> line.split(": ", -1)[1])
         .toList();
   }
 
-  private static <R extends HostResource> void clear(Driver<R> driver) throws IOException {
+  private static <R extends HostNetworkResource> void clear(HostConfigDriver<R> driver)
+      throws IOException {
     driver.apply(HostResourceDiff.between(driver.observe(), new TreeMap<>()));
   }
 }

@@ -4,9 +4,9 @@ package io.selvedge.node.metrics;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.replication.trust.View;
-import io.selvedge.socket.LineServer;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -23,13 +23,14 @@ final class CloudPodMetricsListener implements Runnable {
   private static final String WARNING_KEY = "metrics";
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final int port;
-  private final LineServer.Handler handler;
-  private @Nullable LineServer server;
+  private final LineProtocolServer.Handler handler;
+  private @Nullable LineProtocolServer server;
   private @Nullable IpAddress bound;
 
-  CloudPodMetricsListener(StatusRegistry statusRegistry, int port, LineServer.Handler handler) {
+  CloudPodMetricsListener(
+      NodeStatusRegistry statusRegistry, int port, LineProtocolServer.Handler handler) {
     this.statusRegistry = statusRegistry;
     this.port = port;
     this.handler = handler;
@@ -60,7 +61,7 @@ final class CloudPodMetricsListener implements Runnable {
     try {
       if (address != null) {
         var local = InetAddress.ofLiteral(address.toString());
-        server = LineServer.open(local, port, this::accepts, handler);
+        server = LineProtocolServer.open(local, port, this::accepts, handler);
         bound = address;
       }
       statusRegistry.problems().clear(WARNING_KEY);
@@ -78,7 +79,7 @@ final class CloudPodMetricsListener implements Runnable {
     return state != null && isCloudPod(state.view(), IpAddress.of(client));
   }
 
-  private static boolean isCloudPod(View view, IpAddress client) {
+  private static boolean isCloudPod(TrustedFabricView view, IpAddress client) {
     var settings = view.fabricSettings();
     if (settings == null) {
       return false;

@@ -7,9 +7,9 @@ import static io.selvedge.model.EnumNames.lower;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -30,11 +30,11 @@ public final class MetricsServer implements AutoCloseable {
    */
   private static final int REASONS_MAX = 20;
 
-  private final StatusRegistry statusRegistry;
+  private final NodeStatusRegistry statusRegistry;
   private final Supplier<SortedMap<String, Duration>> hung;
   private final Supplier<NodeMetrics> source;
   private @Nullable NodeMetrics metrics;
-  private @Nullable LineServer server;
+  private @Nullable LineProtocolServer server;
   private @Nullable Thread cloudPods;
 
   /**
@@ -45,7 +45,7 @@ public final class MetricsServer implements AutoCloseable {
    *     most edge nodes
    */
   public MetricsServer(
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       Supplier<SortedMap<String, Duration>> hung,
       Supplier<NodeMetrics> source) {
     this.statusRegistry = statusRegistry;
@@ -62,7 +62,7 @@ public final class MetricsServer implements AutoCloseable {
       return;
     }
     try {
-      server = LineServer.open(port, LineServer.Handler.of(this::answer));
+      server = LineProtocolServer.open(port, LineProtocolServer.Handler.of(this::answer));
     } catch (IOException taken) {
       new FailureReporter(
               "metrics-port", "stop the process that uses the port, and restart the node agent")
@@ -72,7 +72,7 @@ public final class MetricsServer implements AutoCloseable {
 
   /** Starts serving pods in the cloud, on the given port of the node's pod gateway address. */
   public synchronized void listenForCloudPods(int port) {
-    var handler = LineServer.Handler.of(this::answer);
+    var handler = LineProtocolServer.Handler.of(this::answer);
     cloudPods =
         Thread.ofVirtual()
             .name("metrics-address")

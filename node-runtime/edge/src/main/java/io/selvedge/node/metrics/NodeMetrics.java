@@ -13,17 +13,17 @@ import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
 import io.selvedge.node.paths.ProbeCounts;
-import io.selvedge.node.status.Capacity;
+import io.selvedge.node.status.CloudNodeLoad;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.QueueStats;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *     name
  */
 public record NodeMetrics(
-    StatusRegistry statusRegistry,
+    NodeStatusRegistry statusRegistry,
     DriverOperationCounter ledger,
     ProbeCounts probes,
     DropCounters drops,
@@ -172,7 +172,7 @@ public record NodeMetrics(
     text.family(Metric.HEAP_LIMIT_BYTES);
     text.add(Runtime.getRuntime().maxMemory());
     text.family(Metric.CAPACITY_USED_RATIO);
-    var capacity = Capacity.of(statusRegistry);
+    var capacity = CloudNodeLoad.of(statusRegistry);
     if (capacity != null) {
       text.add(capacity.nodes() / (double) capacity.maxNodes(), "nodes");
       text.add(capacity.tunnels() / (double) capacity.maxTunnels(), "tunnels");
@@ -249,7 +249,7 @@ public record NodeMetrics(
     text.family(Metric.GOSSIP_BYTES_TOTAL).add(gossiped.sentBytes(), "sent");
     text.add(gossiped.receivedBytes(), "received");
     text.family(Metric.GOSSIP_REJECTED_TOTAL);
-    addAll(text, RejectionReason.values(), fabric.rejections());
+    addAll(text, GossipRejectionReason.values(), fabric.rejections());
   }
 
   private void intent(PrometheusWriter text) {

@@ -6,8 +6,8 @@ import io.selvedge.explain.RemoteClusterStatus;
 import io.selvedge.explain.RemoteClusterStatus.Membership;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.RemoteClusterRoutes.State;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.paths.RemoteEdgePath;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.paths.RemoteClusterEdgePath;
 import io.selvedge.replication.service.ImportedServices;
 import java.time.Instant;
 import java.util.List;
@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 final class RemoteClusterMetrics {
   private RemoteClusterMetrics() {}
 
-  static void write(PrometheusWriter text, StatusRegistry statusRegistry, Instant now) {
+  static void write(PrometheusWriter text, NodeStatusRegistry statusRegistry, Instant now) {
     var state = statusRegistry.viewAndPlan();
     var all =
         state == null
@@ -31,7 +31,7 @@ final class RemoteClusterMetrics {
     text.family(Metric.CLUSTER_EDGES);
     for (var path : statusRegistry.clusters().paths().values()) {
       if (!path.edges().isEmpty()) {
-        long direct = path.edges().stream().filter(RemoteEdgePath::isDirect).count();
+        long direct = path.edges().stream().filter(RemoteClusterEdgePath::isDirect).count();
         text.add(direct, path.name(), "direct");
         text.add(path.edges().size() - direct, path.name(), "relay");
       }
@@ -60,7 +60,7 @@ final class RemoteClusterMetrics {
   }
 
   private static void services(
-      PrometheusWriter text, StatusRegistry statusRegistry, List<RemoteClusterStatus> joined) {
+      PrometheusWriter text, NodeStatusRegistry statusRegistry, List<RemoteClusterStatus> joined) {
     var inputs = statusRegistry.serviceState().inputs();
     text.family(Metric.CLUSTER_IMPORTED_SERVICES);
     if (inputs != null) {

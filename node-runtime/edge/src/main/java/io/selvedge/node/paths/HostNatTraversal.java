@@ -11,7 +11,7 @@ import io.selvedge.paths.StunResult;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.TcpFallbackPlanRewriter;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -129,7 +129,7 @@ public final class HostNatTraversal implements NatTraversal {
   public void close() {
     stun.close();
     tcpClients.values().forEach(TcpEncapClient::close);
-    Sockets.closeQuietly(tcpServer);
-    Sockets.closeQuietly(natSocket);
+    SocketOperations.closeQuietly(tcpServer);
+    SocketOperations.closeQuietly(natSocket);
   }
 }

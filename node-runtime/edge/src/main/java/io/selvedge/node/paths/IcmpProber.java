@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.driver.icmp.EchoRequestFormat;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.IcmpPinger;
 import io.selvedge.driver.icmp.IcmpPinger.PingSeries;
 import io.selvedge.failure.FailureReporter;
@@ -59,7 +59,7 @@ public final class IcmpProber implements Prober {
   private static final int RECOVERY_REPLIES = 10;
 
   private final IcmpPinger pinger;
-  private final EchoRequestFormat format;
+  private final IcmpEchoRequestFormat format;
   private final Purpose purpose;
   private final Listener listener;
   private final ProbeRateController probeRate;
@@ -171,7 +171,7 @@ public final class IcmpProber implements Prober {
       Listener listener,
       ProbeRateController probeRate) {
     this.pinger = pinger;
-    this.format = new EchoRequestFormat(source, tos, 0, false);
+    this.format = new IcmpEchoRequestFormat(source, tos, 0, false);
     this.purpose = purpose;
     this.listener = listener;
     this.probeRate = probeRate;

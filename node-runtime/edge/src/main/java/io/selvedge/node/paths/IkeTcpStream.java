@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.paths.PathQuality;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.BufferedInputStream;
 import java.io.Closeable;
 import java.io.DataInputStream;
@@ -135,6 +135,6 @@ final class IkeTcpStream implements Closeable {
 
   @Override
   public void close() {
-    Sockets.closeQuietly(socket);
+    SocketOperations.closeQuietly(socket);
   }
 }

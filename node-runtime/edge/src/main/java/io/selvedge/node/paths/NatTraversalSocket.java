@@ -8,7 +8,7 @@ import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.socket.DatagramListener;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -90,6 +90,6 @@ final class NatTraversalSocket implements Closeable {
 
   @Override
   public void close() {
-    Sockets.closeQuietly(channel);
+    SocketOperations.closeQuietly(channel);
   }
 }

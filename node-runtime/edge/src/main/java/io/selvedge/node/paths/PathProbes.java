@@ -4,13 +4,13 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.paths.PathDecision;
+import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.paths.select.PathSelector;
-import io.selvedge.plan.IpResource;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PeerPlan.IkeDaemon;
-import io.selvedge.plan.Plan;
+import io.selvedge.paths.select.TunnelPathSelector;
+import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the path probes and IKE probes that {@link PathSelector} requests, and passes the results
- * back to it. Used only by the thread of the owning {@link PathController}.
+ * Sends the path probes and IKE probes that {@link TunnelPathSelector} requests, and passes the
+ * results back to it. Used only by the thread of the owning {@link TunnelPathController}.
  */
 final class PathProbes implements AutoCloseable {
   /**
@@ -42,13 +42,13 @@ final class PathProbes implements AutoCloseable {
 
   private static final int IDLE_IKE_PROBE_TICKS = 20;
 
-  private final PathController.Dependencies deps;
-  private final PathSelector logic;
+  private final TunnelPathController.Dependencies deps;
+  private final TunnelPathSelector logic;
   private final ProbeReplyLog log;
   private final LongSupplier millis;
   private final Consumer<BooleanSupplier> mailbox;
   private final IkeProber ikeProber;
-  private @Nullable Plan plan;
+  private @Nullable NodeNetworkPlan plan;
   private @Nullable Prober relayProber;
   private @Nullable Prober directProber;
   private @Nullable Prober connectorProber;
@@ -75,8 +75,8 @@ final class PathProbes implements AutoCloseable {
   private boolean wasFast;
 
   PathProbes(
-      PathController.Dependencies deps,
-      PathSelector logic,
+      TunnelPathController.Dependencies deps,
+      TunnelPathSelector logic,
       ProbeReplyLog log,
       LongSupplier millis,
       Consumer<BooleanSupplier> mailbox) {
@@ -88,7 +88,7 @@ final class PathProbes implements AutoCloseable {
     this.ikeProber = deps.ikeProbers().open(endpoint -> mailbox.accept(() -> answered(endpoint)));
   }
 
-  void setPlan(Plan next) {
+  void setPlan(NodeNetworkPlan next) {
     plan = next;
     updateTargets(next);
   }
@@ -145,7 +145,7 @@ final class PathProbes implements AutoCloseable {
    * Starts and stops probes according to the latest path selection decision. An unresponsive peer
    * is probed both through its tunnel and outside it with IKE probes.
    */
-  void applyDecision(PathDecision decision, Plan current) {
+  void applyDecision(PathSelectionResult decision, NodeNetworkPlan current) {
     decision.ikeProbeTargets().stream()
         .filter(endpoint -> ikeProbeTargets.putIfAbsent(endpoint, millis.getAsLong()) == null)
         .forEach(this::sendIkeProbes);
@@ -154,7 +154,7 @@ final class PathProbes implements AutoCloseable {
         current
             .peersOf(IkeDaemon.DIRECT)
             .filter(peer -> !peer.isRemoteEdge() && logic.usesDirectPath(peer))
-            .map(PeerPlan::address)
+            .map(PeerTunnelPlan::address)
             .collect(Collectors.toSet());
     List.copyOf(relayedTargets).forEach(this::updateRelayedProbes);
     var own = current.ownAddress();
@@ -192,7 +192,7 @@ final class PathProbes implements AutoCloseable {
    * Updates the addresses that are probed to choose between direct paths and the relay. A node
    * without direct tunnels, such as a connector, probes only unresponsive peers.
    */
-  private void updateTargets(Plan next) {
+  private void updateTargets(NodeNetworkPlan next) {
     var source = next.ownAddress();
     if (source == null
         || (deps.direct() == null && relayProber == null && unresponsive.isEmpty())) {
@@ -200,9 +200,9 @@ final class PathProbes implements AutoCloseable {
     }
     if (relayProber == null || directProber == null) {
       relayProber = deps.probers().open(source, 0, new PathListener());
-      directProber = deps.probers().open(source, IpResource.PROBE_TOS, new PathListener());
+      directProber = deps.probers().open(source, KernelIpResource.PROBE_TOS, new PathListener());
       relayedProber =
-          deps.probers().open(source, IpResource.RELAY_PROBE_TOS, new RelayedReplyListener());
+          deps.probers().open(source, KernelIpResource.RELAY_PROBE_TOS, new RelayedReplyListener());
     }
     var peers = addresses(next, IkeDaemon.DIRECT);
     directProber.watch(peers, intersection(peers, probedPeers));
@@ -212,7 +212,7 @@ final class PathProbes implements AutoCloseable {
     relayProber.watch(probed, probed);
   }
 
-  private void watchRemoteEdges(Plan next) {
+  private void watchRemoteEdges(NodeNetworkPlan next) {
     var bySource = new TreeMap<IpAddress, SortedSet<IpAddress>>();
     for (var edge : next.clusterPaths().edges().values()) {
       var route = edge.probedRoute();
@@ -229,7 +229,8 @@ final class PathProbes implements AutoCloseable {
     bySource.forEach((source, edges) ->
         remoteEdgeProbers
             .computeIfAbsent(
-                source, _ -> deps.probers().open(source, IpResource.PROBE_TOS, new PathListener()))
+                source,
+                _ -> deps.probers().open(source, KernelIpResource.PROBE_TOS, new PathListener()))
             .watch(edges, intersection(edges, probedPeers)));
   }
 
@@ -266,10 +267,10 @@ final class PathProbes implements AutoCloseable {
     return intersection;
   }
 
-  private static SortedSet<IpAddress> addresses(Plan plan, IkeDaemon daemon) {
+  private static SortedSet<IpAddress> addresses(NodeNetworkPlan plan, IkeDaemon daemon) {
     return plan.peersOf(daemon)
         .filter(peer -> !peer.isRemoteEdge())
-        .map(PeerPlan::address)
+        .map(PeerTunnelPlan::address)
         .collect(Collectors.toCollection(TreeSet::new));
   }
 

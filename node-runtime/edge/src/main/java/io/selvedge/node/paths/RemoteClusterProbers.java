@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a connector's probers for remote connectors. A prober exists only while it has addresses to
- * probe. Used only by the thread of the owning {@link PathController}.
+ * probe. Used only by the thread of the owning {@link TunnelPathController}.
  */
 final class RemoteClusterProbers implements AutoCloseable {
-  private final Function<RemoteClusterProbeKind, PathController.ProberFactory> factories;
+  private final Function<RemoteClusterProbeKind, TunnelPathController.ProberFactory> factories;
   private final Listener listener;
   private final Map<RemoteClusterProbeKind, Prober> probers =
       new EnumMap<>(RemoteClusterProbeKind.class);
@@ -30,7 +30,8 @@ final class RemoteClusterProbers implements AutoCloseable {
   }
 
   RemoteClusterProbers(
-      Function<RemoteClusterProbeKind, PathController.ProberFactory> factories, Listener listener) {
+      Function<RemoteClusterProbeKind, TunnelPathController.ProberFactory> factories,
+      Listener listener) {
     this.factories = factories;
     this.listener = listener;
   }

@@ -6,7 +6,7 @@ import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.DatagramListener;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
@@ -47,7 +47,7 @@ final class StunServer implements AutoCloseable {
     var local = Set.copyOf(allowed.values());
     for (var address : List.copyOf(channels.keySet())) {
       if (!local.contains(address)) {
-        Sockets.closeQuietly(channels.remove(address));
+        SocketOperations.closeQuietly(channels.remove(address));
       }
     }
     local.stream().filter(address -> !channels.containsKey(address)).forEach(this::listen);

@@ -5,7 +5,7 @@ package io.selvedge.node.paths;
 import io.selvedge.model.Bytes;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -109,7 +109,7 @@ final class TcpEncapClient implements Closeable {
 
   @Override
   public void close() {
-    Sockets.closeQuietly(channel);
+    SocketOperations.closeQuietly(channel);
     closeStreams();
   }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node.paths;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -87,7 +87,7 @@ final class TcpEncapServer implements Closeable {
                 ? unauthenticated.firstEntry().getKey()
                 : null;
     unauthenticated.remove(oldest);
-    Sockets.closeQuietly(oldest);
+    SocketOperations.closeQuietly(oldest);
     unauthenticated.put(socket, origin);
   }
 
@@ -145,7 +145,7 @@ final class TcpEncapServer implements Closeable {
 
   @Override
   public void close() {
-    Sockets.closeQuietly(server);
-    sockets.forEach(Sockets::closeQuietly);
+    SocketOperations.closeQuietly(server);
+    sockets.forEach(SocketOperations::closeQuietly);
   }
 }

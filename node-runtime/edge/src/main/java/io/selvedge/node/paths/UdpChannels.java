@@ -3,7 +3,7 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
@@ -19,7 +19,7 @@ final class UdpChannels {
     try {
       return channel.bind(local);
     } catch (IOException failed) {
-      Sockets.closeQuietly(channel);
+      SocketOperations.closeQuietly(channel);
       throw failed;
     }
   }

@@ -6,7 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -96,7 +96,7 @@ public final class UdpIkeProber implements IkeProber {
 
   @Override
   public synchronized void close() {
-    Sockets.closeQuietly(channel);
+    SocketOperations.closeQuietly(channel);
     channel = null;
   }
 

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 /**
  * Performs the I/O for path selection: reads IKE SAs, probes fabric addresses, and executes the
- * decisions of {@link io.selvedge.paths.select.PathSelector}.
+ * decisions of {@link io.selvedge.paths.select.TunnelPathSelector}.
  */
 @NullMarked
 package io.selvedge.node.paths;

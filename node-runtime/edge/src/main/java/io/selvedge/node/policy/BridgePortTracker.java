@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.policy;
 
-import io.selvedge.driver.PodAttachmentSource;
-import io.selvedge.driver.PodAttachmentSource.BridgePorts;
-import io.selvedge.plan.Conflist;
+import io.selvedge.driver.BridgePortPodResolver;
+import io.selvedge.driver.BridgePortPodResolver.BridgePorts;
+import io.selvedge.plan.CniConflist;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -29,7 +29,7 @@ final class BridgePortTracker {
   private static final long MIN_POLL_MILLIS = 10;
   private static final long MAX_POLL_MILLIS = 60_000;
 
-  private final PodAttachmentSource source;
+  private final BridgePortPodResolver source;
   private final Map<String, Long> unidentifiedSince = new HashMap<>();
   private final Map<String, Long> anonymousSince = new HashMap<>();
   private BridgePorts ports = BridgePorts.NONE;
@@ -38,7 +38,7 @@ final class BridgePortTracker {
   private long pollAt = Long.MAX_VALUE;
   private long searchAt = Long.MIN_VALUE;
 
-  BridgePortTracker(PodAttachmentSource source) {
+  BridgePortTracker(BridgePortPodResolver source) {
     this.source = source;
   }
 
@@ -62,7 +62,7 @@ final class BridgePortTracker {
     return overdue;
   }
 
-  void refresh(Conflist network, long now) throws IOException {
+  void refresh(CniConflist network, long now) throws IOException {
     if (!changed && now < pollAt) {
       return;
     }

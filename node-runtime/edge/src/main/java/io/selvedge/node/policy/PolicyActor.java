@@ -10,15 +10,15 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.selvedge.driver.PodAttachmentSource;
-import io.selvedge.driver.PodSource;
-import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.BridgePortPodResolver;
+import io.selvedge.driver.NetworkPolicyRuleTable;
+import io.selvedge.driver.RunningPodLister;
 import io.selvedge.model.Problem;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.services.PodWatch;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.services.LocalPodWatcher;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -46,12 +46,12 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
    *
    * @param at the time at which the records arrived, in monotonic nanoseconds
    */
-  public record Update(NodeEffect.UpdatePolicies update, long at) implements Command {}
+  public record Update(NodeAgentEffect.UpdatePolicies update, long at) implements Command {}
 
   /** Reports that another program may have changed the rules, the bridge or the boot file. */
   public record DriftSuspected() implements Command {}
 
-  private record PodsChanged(PodSource.@Nullable Snapshot pods) implements Command {}
+  private record PodsChanged(RunningPodLister.@Nullable Snapshot pods) implements Command {}
 
   private record PortsChanged() implements Command {}
 
@@ -67,25 +67,25 @@ public final class PolicyActor extends AbstractBehavior<PolicyActor.Command> {
      * @param touched runs when another program may have changed the table or the bridge
      * @param portsChanged runs when a port may have been added to the bridge or removed
      */
-    PolicyTable openTable(Runnable touched, Runnable portsChanged) throws IOException;
+    NetworkPolicyRuleTable openTable(Runnable touched, Runnable portsChanged) throws IOException;
 
-    PodAttachmentSource openAttachments() throws IOException;
+    BridgePortPodResolver openAttachments() throws IOException;
   }
 
   /** The dependencies of the {@link PolicyActor}. */
   public record Dependencies(
       HostAccess host,
-      PodWatch pods,
+      LocalPodWatcher pods,
       DriverOperationCounter ledger,
-      StatusRegistry statusRegistry,
-      Consumer<NodeInput> core) {}
+      NodeStatusRegistry statusRegistry,
+      Consumer<NodeAgentInputEvent> core) {}
 
   private final TimerScheduler<Command> timers;
   private final Dependencies deps;
-  private final PolicyTable table;
-  private final PodAttachmentSource attachments;
+  private final NetworkPolicyRuleTable table;
+  private final BridgePortPodResolver attachments;
   private final PolicyController controller;
-  private final Consumer<PodSource.@Nullable Snapshot> podListener;
+  private final Consumer<RunningPodLister.@Nullable Snapshot> podListener;
   private final AtomicBoolean touched = new AtomicBoolean();
   private final AtomicBoolean portsChanged = new AtomicBoolean();
   private boolean scheduled;

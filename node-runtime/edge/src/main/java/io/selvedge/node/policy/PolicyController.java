@@ -2,34 +2,34 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.policy;
 
-import io.selvedge.driver.PodAttachmentSource;
-import io.selvedge.driver.PodSource;
-import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.BridgePortPodResolver;
+import io.selvedge.driver.NetworkPolicyRuleTable;
+import io.selvedge.driver.RunningPodLister;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
-import io.selvedge.model.Texts;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.PolicyEnforcementState.Mode;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.plan.Conflist;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.CniConflist;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.policy.CompiledPolicyDelta;
-import io.selvedge.plan.policy.GatewaySubstitutionFinder;
-import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import io.selvedge.plan.policy.PodByAddressResolver;
 import io.selvedge.plan.policy.PolicyCompiler;
-import io.selvedge.plan.policy.PolicyInputs;
+import io.selvedge.plan.policy.PolicyCompilerInputs;
+import io.selvedge.plan.policy.PolicyNatAddressMapBuilder;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -96,7 +96,7 @@ public final class PolicyController {
 
   private final Dependencies deps;
   private final BridgePortTracker tracker;
-  private final GatewaySubstitutionFinder substitutions = new GatewaySubstitutionFinder();
+  private final PolicyNatAddressMapBuilder substitutions = new PolicyNatAddressMapBuilder();
 
   /** The ports that are open, or that open with the next transaction. */
   private final Set<String> open = new HashSet<>();
@@ -110,16 +110,16 @@ public final class PolicyController {
   private final Set<String> unacknowledged = new TreeSet<>();
   private PolicyCompiler compiler = new PolicyCompiler();
   private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(10));
-  private NodeEffect.@Nullable UpdatePolicies desired;
-  private Map<Subject, PolicyInputs.NodeCidrs> nodes = Map.of();
-  private @Nullable View nodesView;
-  private List<PodAttachment> attachments = List.of();
+  private NodeAgentEffect.@Nullable UpdatePolicies desired;
+  private Map<RecordSubjectId, PolicyCompilerInputs.NodeCidrs> nodes = Map.of();
+  private @Nullable TrustedFabricView nodesView;
+  private List<PodBridgeAttachment> attachments = List.of();
   private List<RunningPod> runningPods = List.of();
   private @Nullable PodAddresses published;
   private Mode mode = Mode.WAITING;
   private @Nullable Problem problem;
   private @Nullable String error;
-  private @Nullable Conflist conflist;
+  private @Nullable CniConflist conflist;
 
   /** Whether this process has decided to enforce, so that {@link #open} is complete. */
   private boolean active;
@@ -145,11 +145,11 @@ public final class PolicyController {
    * @param nanos a monotonic clock in nanoseconds
    */
   public record Dependencies(
-      PolicyTable table,
-      PodAttachmentSource attachments,
+      NetworkPolicyRuleTable table,
+      BridgePortPodResolver attachments,
       DriverOperationCounter ledger,
-      StatusRegistry statusRegistry,
-      Consumer<NodeInput> core,
+      NodeStatusRegistry statusRegistry,
+      Consumer<NodeAgentInputEvent> core,
       InstantSource wallClock,
       LongSupplier nanos) {}
 
@@ -165,7 +165,7 @@ public final class PolicyController {
    * @param arrivedAtNanos the time at which the records arrived, on the controller's clock
    */
   @SuppressWarnings("ReferenceEquality") // unchanged policies are the same instance
-  public void update(NodeEffect.UpdatePolicies now, long arrivedAtNanos) {
+  public void update(NodeAgentEffect.UpdatePolicies now, long arrivedAtNanos) {
     if (active && desired != null && desired.policies() != now.policies()) {
       changedAtNanos = Math.min(changedAtNanos, arrivedAtNanos);
     }
@@ -173,7 +173,7 @@ public final class PolicyController {
   }
 
   /** Updates the pods of the container runtime. If they are null, the last labels stay valid. */
-  public void updatePods(PodSource.@Nullable Snapshot now) {
+  public void updatePods(RunningPodLister.@Nullable Snapshot now) {
     runningPods = now == null ? runningPods : now.pods();
     podsRead = true;
   }
@@ -247,7 +247,8 @@ public final class PolicyController {
     return Math.max(1, due - now);
   }
 
-  private Mode reconcile(NodeEffect.UpdatePolicies update, Plan plan, long now) throws IOException {
+  private Mode reconcile(NodeAgentEffect.UpdatePolicies update, NodeNetworkPlan plan, long now)
+      throws IOException {
     var policies = update.policies();
     var snapshot = policies.snapshot();
     if (plan.cni().isEmpty()) {
@@ -329,7 +330,11 @@ public final class PolicyController {
   }
 
   private void readPorts(
-      Conflist network, TrustedPolicies policies, Subject self, boolean enforced, long now)
+      CniConflist network,
+      TrustedPolicies policies,
+      RecordSubjectId self,
+      boolean enforced,
+      long now)
       throws IOException {
     if (!network.equals(conflist)) {
       conflist = network;
@@ -349,7 +354,7 @@ public final class PolicyController {
     var snapshot = policies.snapshot();
     boolean hasPolicies = snapshot != null && !snapshot.policies().isEmpty();
     var ports = new HashSet<String>();
-    var named = new ArrayList<PodAttachment>();
+    var named = new ArrayList<PodBridgeAttachment>();
     runningPodLacksLabels = false;
     for (var pod : tracker.ports().attachments()) {
       ports.add(pod.hostInterface());
@@ -375,7 +380,8 @@ public final class PolicyController {
    * Names an anonymous attachment by its address. The addresses in the authority's list may be
    * outdated, so they identify only pods that were running before.
    */
-  private PodAttachment withName(PodAttachment pod, @Nullable NodePods own, boolean enforced) {
+  private PodBridgeAttachment withName(
+      PodBridgeAttachment pod, @Nullable NodePods own, boolean enforced) {
     var port = pod.hostInterface();
     for (var running : runningPods) {
       if (!Collections.disjoint(running.addresses(), pod.addresses())) {
@@ -407,7 +413,8 @@ public final class PolicyController {
   }
 
   /** Returns whether the node knows enough to filter running pods without losing packets. */
-  private boolean isReadyToEnable(NodeEffect.UpdatePolicies update, Plan plan, long now) {
+  private boolean isReadyToEnable(
+      NodeAgentEffect.UpdatePolicies update, NodeNetworkPlan plan, long now) {
     var known = update.policies().nodePods();
     if (!known.containsKey(plan.self())) {
       return false;
@@ -447,9 +454,9 @@ public final class PolicyController {
   }
 
   private void openNewPods(
-      TrustedPolicies policies, TrustedPolicies.Snapshot snapshot, Subject self, long now) {
+      TrustedPolicies policies, TrustedPolicies.Snapshot snapshot, RecordSubjectId self, long now) {
     var own = policies.nodePods().get(self);
-    var ready = new ArrayList<PodAttachment>();
+    var ready = new ArrayList<PodBridgeAttachment>();
     for (var pod : attachments) {
       if (!open.contains(pod.hostInterface())) {
         long since = firstSeen.getOrDefault(pod.hostInterface(), now);
@@ -480,10 +487,11 @@ public final class PolicyController {
     }
   }
 
-  private void apply(NodeEffect.UpdatePolicies update, Conflist network, Subject self, long now)
+  private void apply(
+      NodeAgentEffect.UpdatePolicies update, CniConflist network, RecordSubjectId self, long now)
       throws IOException {
     var inputs =
-        new PolicyInputs(
+        new PolicyCompilerInputs(
             self,
             nodes(update.view(), self),
             update.policies(),
@@ -559,11 +567,11 @@ public final class PolicyController {
   private void publish(PodAddresses addresses) {
     if (!addresses.equals(published)) {
       published = addresses;
-      deps.core().accept(new NodeInput.LocalRecordChanged(addresses));
+      deps.core().accept(new NodeAgentInputEvent.LocalRecordChanged(addresses));
     }
   }
 
-  private void report(TrustedPolicies policies, Subject self, long now) {
+  private void report(TrustedPolicies policies, RecordSubjectId self, long now) {
     var closed = new HashSet<String>();
     var labels = new HashMap<String, Map<String, String>>();
     int isolated = 0;
@@ -607,16 +615,17 @@ public final class PolicyController {
               PORTS_WARNING,
               Problem.warning(
                       "the bridge ports %s are closed because their pods are unknown"
-                          .formatted(Texts.abbreviate(unidentified, 3)),
+                          .formatted(TextFormatting.abbreviate(unidentified, 3)),
                       "set cni.bin-dir to the runtime's plugin directory, and restart those pods")
                   .withDetails("this is normal while a pod starts"));
     }
   }
 
   @SuppressWarnings("ReferenceEquality") // an unchanged view is the same instance
-  private Map<Subject, PolicyInputs.NodeCidrs> nodes(View view, Subject self) {
+  private Map<RecordSubjectId, PolicyCompilerInputs.NodeCidrs> nodes(
+      TrustedFabricView view, RecordSubjectId self) {
     if (view != nodesView) {
-      nodes = PolicyInputs.nodes(self, view, nodesView, nodes);
+      nodes = PolicyCompilerInputs.nodes(self, view, nodesView, nodes);
       nodesView = view;
     }
     return nodes;

@@ -8,7 +8,7 @@ import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Texts;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.pki.Certificates;
 import io.selvedge.pki.IkeKeys;
@@ -124,8 +124,9 @@ public final class NodeCertificateManager {
           COMPONENT,
           Problem.error(
                   "cannot read the certificate " + file.getFileName(),
-                  "run: mv %s %<s.damaged".formatted(Texts.shellWord(file.toAbsolutePath())))
-              .withDetails(Texts.message(damaged)));
+                  "run: mv %s %<s.damaged"
+                      .formatted(TextFormatting.shellWord(file.toAbsolutePath())))
+              .withDetails(TextFormatting.message(damaged)));
     }
     nextCheck =
         CompletableFuture.runAsync(

@@ -10,7 +10,7 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.replication.node.LanAnnouncementRecipients;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Collections;
@@ -44,7 +44,7 @@ final class LanAnnouncer implements AutoCloseable {
    * Updates from the view the set of nodes with which announcements are exchanged. The socket is
    * not opened while that set is empty.
    */
-  void updateView(View view) {
+  void updateView(TrustedFabricView view) {
     if (settings.lan() == null) {
       return;
     }

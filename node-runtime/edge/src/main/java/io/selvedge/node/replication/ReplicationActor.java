@@ -15,18 +15,18 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Role;
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.node.store.ReservedVersionFile;
+import io.selvedge.node.store.RecordVersionReservationFile;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.ratelimit.FloodLimits;
@@ -34,14 +34,14 @@ import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplica;
-import io.selvedge.replication.node.ReplicaEffect;
-import io.selvedge.replication.node.ReplicaInput;
+import io.selvedge.replication.node.RecordReplicationStateMachine;
+import io.selvedge.replication.node.ReplicationEffect;
+import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ObservedEndpoint;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -64,9 +64,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The actor that runs {@link RecordReplica}. It passes events to the replica, executes the
- * resulting effects in order (disk writes before network sends), and reports every change of the
- * view. A disk error restarts the actor.
+ * The actor that runs {@link RecordReplicationStateMachine}. It passes events to the replica,
+ * executes the resulting effects in order (disk writes before network sends), and reports every
+ * change of the view. A disk error restarts the actor.
  */
 public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Command> {
   private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
@@ -144,10 +144,11 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
       RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer) implements Command {}
 
   /** Updates the set of peers that are currently reachable. */
-  public record UpdateReachablePeers(SortedSet<Subject> peers) implements Command {}
+  public record UpdateReachablePeers(SortedSet<RecordSubjectId> peers) implements Command {}
 
   /** Updates the public endpoints from which a connector sees its peers connect, by peer. */
-  public record EndpointsObserved(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
+  public record EndpointsObserved(SortedMap<RecordSubjectId, ObservedEndpoint> peers)
+      implements Command {
     public EndpointsObserved {
       peers = new TreeMap<>(peers);
     }
@@ -157,7 +158,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
    * Signals that this node has stopped using its direct path to a peer and has fallen back to the
    * relay.
    */
-  public record FellBackToRelay(Subject peer) implements Command {}
+  public record FellBackToRelay(RecordSubjectId peer) implements Command {}
 
   /** Signals that the host has the node's fabric address, so the gossip socket can be bound. */
   public record AddressAssigned(IpAddress address) implements Command {}
@@ -171,20 +172,20 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   private final TimerScheduler<Command> timers;
   private final AdaptiveTicker<Command> gossipTicker;
   private final AdaptiveTicker<Command> scanTicker;
-  private final ViewDebouncer debouncer = new ViewDebouncer();
+  private final FabricViewUpdateDebouncer debouncer = new FabricViewUpdateDebouncer();
   private final NodeSettings settings;
-  private final Subject self;
+  private final RecordSubjectId self;
   private final FileRecordStore file;
   private final FileRecordStore policySnapshot;
-  private final ReservedVersionFile versions;
-  private final StatusRegistry statusRegistry;
-  private final AddressScanSchedule scans;
-  private final Consumer<NodeInput> core;
+  private final RecordVersionReservationFile versions;
+  private final NodeStatusRegistry statusRegistry;
+  private final HostAddressRescanSchedule scans;
+  private final Consumer<NodeAgentInputEvent> core;
   private final BiConsumer<String, String> onRejected;
   private final InstantSource clock = MonotonicClock.CLOCK;
   private final RandomGenerator random = new SplittableRandom();
   private final UnderlayAddressReader underlay;
-  private final RecordReplica replica;
+  private final RecordReplicationStateMachine replica;
   private final LanAnnouncer lan;
   private final MailboxQuota<IpAddress> datagrams = new MailboxQuota<>();
   private final MailboxQuota<String> announcements = new MailboxQuota<>();
@@ -192,14 +193,14 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   /** The mailbox quota for remote clusters, by control CIDR. Local gossip has its own quota. */
   private final MailboxQuota<Cidr> remoteDatagrams = new MailboxQuota<>();
 
-  private final GossipTraffic traffic = new GossipTraffic();
+  private final GossipTrafficCounters traffic = new GossipTrafficCounters();
   private @Nullable GossipSocket socket;
   private @Nullable GossipSocket controlSocket;
   private int ticks;
   private long busyTickDueAt = Long.MIN_VALUE;
 
   /** The result of {@link #cloudContacts()}, or null if the view has changed since. */
-  private @Nullable List<Subject> cloudContacts;
+  private @Nullable List<RecordSubjectId> cloudContacts;
 
   private ReplicationActor(
       ActorContext<Command> context,
@@ -208,26 +209,26 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
       FileRecordStore policySnapshot,
       NodeSettings settings,
       NodeIdentity identity,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       LongSupplier changes,
-      Consumer<NodeInput> core,
+      Consumer<NodeAgentInputEvent> core,
       BiConsumer<String, String> onRejected)
       throws IOException {
     super(context);
     this.timers = timers;
     this.settings = settings;
     this.statusRegistry = statusRegistry;
-    this.scans = new AddressScanSchedule(changes);
+    this.scans = new HostAddressRescanSchedule(changes);
     this.core = core;
     this.onRejected = onRejected;
     this.self = identity.subject();
     this.file = file;
     this.policySnapshot = policySnapshot;
-    this.versions = ReservedVersionFile.open(settings.dataDir().resolve("sequence"));
+    this.versions = RecordVersionReservationFile.open(settings.dataDir().resolve("sequence"));
     statusRegistry.registerQueue("gossip", datagrams::backlog);
     statusRegistry.registerQueue("lan", announcements::backlog);
     var actor = context.getSelf();
-    var replays = new ReplayCache();
+    var replays = new LanAnnouncementReplayCache();
     this.lan =
         new LanAnnouncer(
             settings,
@@ -242,8 +243,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             });
     this.underlay = UnderlayAddressReader.of(settings);
     this.replica =
-        new RecordReplica(
-            new RecordReplica.Identity(self, identity.signer(), identity.root()),
+        new RecordReplicationStateMachine(
+            new RecordReplicationStateMachine.Identity(self, identity.signer(), identity.root()),
             loadRecords(file),
             versions.reserved(),
             new RecordVerifier(),
@@ -254,12 +255,12 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             context, timers, new GossipTick(), GossipSettings.DEFAULT.tick(), IDLE_TICK);
     scanTicker =
         new AdaptiveTicker<>(
-            context, timers, new ScanUnderlay(), UNDERLAY_POLL, AddressScanSchedule.INTERVAL);
+            context, timers, new ScanUnderlay(), UNDERLAY_POLL, HostAddressRescanSchedule.INTERVAL);
     statusRegistry.onChange("replication", scanTicker::wake);
     actor.tell(new ScanUnderlay());
     try {
       core.accept(
-          new NodeInput.HostNetworkChanged(
+          new NodeAgentInputEvent.HostNetworkChanged(
               underlay.prefixes())); // Report the host's network before the first
       // view, so that the first plan already takes the
       // local prefixes into account.
@@ -281,9 +282,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   public static Behavior<Command> create(
       NodeSettings settings,
       NodeIdentity identity,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       LongSupplier changes,
-      Consumer<NodeInput> core,
+      Consumer<NodeAgentInputEvent> core,
       BiConsumer<String, String> onRejected) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
@@ -344,27 +345,28 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
         .onMessage(
             PublishAuthorityRecords.class,
-            publish -> handle(new ReplicaInput.RecordsPublished(publish.records())))
+            publish -> handle(new ReplicationInputEvent.RecordsPublished(publish.records())))
         .onMessage(
             PublishLocalRecord.class,
-            own -> handle(new ReplicaInput.LocalRecordChanged(own.payload())))
+            own -> handle(new ReplicationInputEvent.LocalRecordChanged(own.payload())))
         .onMessage(
             RemoteClusterDatagramsQueued.class, queued -> onRemoteDatagram(queued.queue().take()))
         .onMessage(
             PublishExports.class,
-            exports -> handle(new ReplicaInput.ExportsChanged(exports.parts())))
+            exports -> handle(new ReplicationInputEvent.ExportsChanged(exports.parts())))
         .onMessage(
             UpdateRemoteConnectors.class,
-            remote -> handle(new ReplicaInput.RemoteConnectorsChanged(remote.reachable())))
+            remote -> handle(new ReplicationInputEvent.RemoteConnectorsChanged(remote.reachable())))
         .onMessage(GetRecordsBySigner.class, this::onGetRecords)
         .onMessage(
             UpdateReachablePeers.class,
-            reach -> handle(new ReplicaInput.ReachablePeersChanged(reach.peers())))
+            reach -> handle(new ReplicationInputEvent.ReachablePeersChanged(reach.peers())))
         .onMessage(
             EndpointsObserved.class,
-            seen -> handle(new ReplicaInput.EndpointsObserved(seen.peers())))
+            seen -> handle(new ReplicationInputEvent.EndpointsObserved(seen.peers())))
         .onMessage(
-            FellBackToRelay.class, left -> handle(new ReplicaInput.FellBackToRelay(left.peer())))
+            FellBackToRelay.class,
+            left -> handle(new ReplicationInputEvent.FellBackToRelay(left.peer())))
         .onMessage(AddressAssigned.class, this::onAddressAssigned)
         .onMessage(ScanUnderlay.class, _ -> onUnderlay())
         .onSignal(PreRestart.class, _ -> release())
@@ -413,7 +415,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
       return this;
     }
-    return handle(new ReplicaInput.Datagram(in.from(), in.datagram()));
+    return handle(new ReplicationInputEvent.Datagram(in.from(), in.datagram()));
   }
 
   /** Replaces the socket for gossip between clusters, which is used for nothing but gossip. */
@@ -456,12 +458,12 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   private Behavior<Command> onRemoteDatagram(RemoteClusterDatagramReceived in) throws IOException {
     remoteDatagrams.release(controlCidrOf(in.from()), in.datagram().size());
     traffic.received(in.datagram());
-    return handle(new ReplicaInput.RemoteClusterDatagram(in.from(), in.datagram()));
+    return handle(new ReplicationInputEvent.RemoteClusterDatagram(in.from(), in.datagram()));
   }
 
   private Behavior<Command> onAnnouncement(AnnouncementReceived received) throws IOException {
     announcements.release(LAN, received.announcement().size());
-    return handle(new ReplicaInput.AnnouncementReceived(received.announcement()));
+    return handle(new ReplicationInputEvent.AnnouncementReceived(received.announcement()));
   }
 
   private Behavior<Command> onTick() throws IOException {
@@ -473,13 +475,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     int overrun =
         datagrams.takeOverrun() + announcements.takeOverrun() + remoteDatagrams.takeOverrun();
     if (overrun > 0) {
-      handle(new ReplicaInput.QueueOverflowed(overrun));
+      handle(new ReplicationInputEvent.QueueOverflowed(overrun));
     }
     if (statusRegistry.gossipRequested().getAndSet(false)) {
       replica.pollSoon();
     }
     for (int due = gossipTicker.isSlow() ? 2 : 1; due > 0; due--) {
-      handle(new ReplicaInput.Tick());
+      handle(new ReplicationInputEvent.Tick());
       if (++ticks % STATUS_EVERY == 0) {
         publishStatus();
       }
@@ -504,17 +506,17 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     List<IpAddress> addresses;
     try {
       addresses = underlay.addresses();
-      core.accept(new NodeInput.HostNetworkChanged(underlay.prefixes()));
+      core.accept(new NodeAgentInputEvent.HostNetworkChanged(underlay.prefixes()));
     } catch (IOException unreadable) {
       scans.failed();
       failure.retrying("failed to read the host's addresses", unreadable);
       return;
     }
     failure.clear();
-    handle(new ReplicaInput.UnderlayChanged(addresses));
+    handle(new ReplicationInputEvent.UnderlayChanged(addresses));
   }
 
-  private Behavior<Command> handle(ReplicaInput input) throws IOException {
+  private Behavior<Command> handle(ReplicationInputEvent input) throws IOException {
     try {
       perform(replica.on(input, clock.instant(), random));
       // Evict record bodies from memory only after an input, not at startup, because the
@@ -522,7 +524,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
       replica.evictBodies();
       file.compactIfNeeded();
       policySnapshot.compactIfNeeded();
-      if (!replica.isIdle() || input instanceof ReplicaInput.LocalRecordChanged) {
+      if (!replica.isIdle() || input instanceof ReplicationInputEvent.LocalRecordChanged) {
         gossipTicker.wake();
       }
     } catch (IOException full) {
@@ -538,41 +540,41 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     return this;
   }
 
-  private void perform(List<ReplicaEffect> effects) throws IOException {
+  private void perform(List<ReplicationEffect> effects) throws IOException {
     for (var effect : effects) {
       switch (effect) {
-        case ReplicaEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
-        case ReplicaEffect.Store(var records) -> {
+        case ReplicationEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
+        case ReplicationEffect.Store(var records) -> {
           file.append(records);
           debouncer.stored(records.size(), MonotonicClock.nowMillis());
           statusRegistry.problems().clear("records");
         }
-        case ReplicaEffect.Delete(var records) -> file.drop(records);
-        case ReplicaEffect.Send(var to, var datagram) -> send(socket, to, datagram);
-        case ReplicaEffect.SendToRemoteCluster(var to, var datagram) ->
+        case ReplicationEffect.Delete(var records) -> file.drop(records);
+        case ReplicationEffect.Send(var to, var datagram) -> send(socket, to, datagram);
+        case ReplicationEffect.SendToRemoteCluster(var to, var datagram) ->
             send(controlSocket, to, datagram);
-        case ReplicaEffect.BindControlAddress(var address) -> bindControlAddress(address);
-        case ReplicaEffect.AnnounceOnLan(var announcement) -> lan.announce(announcement);
-        case ReplicaEffect.ViewUpdated(var view) -> onViewChanged(view);
-        case ReplicaEffect.SavePolicySnapshot(var added, var removed) -> {
+        case ReplicationEffect.BindControlAddress(var address) -> bindControlAddress(address);
+        case ReplicationEffect.AnnounceOnLan(var announcement) -> lan.announce(announcement);
+        case ReplicationEffect.ViewUpdated(var view) -> onViewChanged(view);
+        case ReplicationEffect.SavePolicySnapshot(var added, var removed) -> {
           policySnapshot.append(added);
           policySnapshot.delete(removed);
         }
-        case ReplicaEffect.PoliciesUpdated(var policies) ->
-            core.accept(new NodeInput.PoliciesUpdated(policies));
-        case ReplicaEffect.ServicesUpdated(var services) ->
-            core.accept(new NodeInput.ServicesUpdated(services));
-        case ReplicaEffect.ExportsUpdated(var exports) ->
-            core.accept(new NodeInput.ExportsUpdated(exports));
-        case ReplicaEffect.PeerFellBackToRelay(var peer) ->
-            core.accept(new NodeInput.PeerFellBackToRelay(peer));
-        case ReplicaEffect.Rejected(var from, var cause, var detail) -> {
+        case ReplicationEffect.PoliciesUpdated(var policies) ->
+            core.accept(new NodeAgentInputEvent.PoliciesUpdated(policies));
+        case ReplicationEffect.ServicesUpdated(var services) ->
+            core.accept(new NodeAgentInputEvent.ServicesUpdated(services));
+        case ReplicationEffect.ExportsUpdated(var exports) ->
+            core.accept(new NodeAgentInputEvent.ExportsUpdated(exports));
+        case ReplicationEffect.PeerFellBackToRelay(var peer) ->
+            core.accept(new NodeAgentInputEvent.PeerFellBackToRelay(peer));
+        case ReplicationEffect.Rejected(var from, var cause, var detail) -> {
           LOG.atDebug()
               .addKeyValue("from", from)
               .log("rejected gossip message, {}: {}", cause, detail);
           onRejected.accept(from, cause + ": " + detail);
         }
-        case ReplicaEffect.DuplicateIdentity _ ->
+        case ReplicationEffect.DuplicateIdentity _ ->
             statusRegistry
                 .problems()
                 .set(
@@ -585,7 +587,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
   }
 
-  private void onViewChanged(View view) {
+  private void onViewChanged(TrustedFabricView view) {
     cloudContacts = null;
     var delay = debouncer.delay(view.grants().size(), MonotonicClock.nowMillis());
     if (delay.isZero()) {
@@ -595,10 +597,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     }
   }
 
-  private Behavior<Command> publishView(View view) {
+  private Behavior<Command> publishView(TrustedFabricView view) {
     timers.cancel(DebounceElapsed.class);
     debouncer.published(MonotonicClock.nowMillis());
-    core.accept(new NodeInput.ViewUpdated(view));
+    core.accept(new NodeAgentInputEvent.ViewUpdated(view));
     lan.updateView(view);
     publishStatus();
     return this;
@@ -635,7 +637,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
    * If no connector runs it, only connectors exchange gossip with those nodes, so the other nodes
    * rely on the connectors.
    */
-  private List<Subject> cloudContacts() {
+  private List<RecordSubjectId> cloudContacts() {
     var grants = replica.view().cloudGrants();
     var own = grants.get(self);
     boolean relayed =
@@ -658,10 +660,13 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     boolean endpoint = replica.view().endpoint(self) != null;
     // The only node of a fabric has no neighbour that could confirm its records.
     boolean alone =
-        grant != null && grant.roles().contains(Role.CLOUD) && replica.view().grants().size() == 1;
-    statusRegistry.publish(new StatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
+        grant != null
+            && grant.roles().contains(NodeRole.CLOUD)
+            && replica.view().grants().size() == 1;
     statusRegistry.publish(
-        new StatusRegistry.ReplicationStatus(
+        new NodeStatusRegistry.RemoteClusterRejections(replica.clusterRejections()));
+    statusRegistry.publish(
+        new NodeStatusRegistry.ReplicationStatus(
             grant,
             records.digests(),
             endpoint && (alone || replica.isInSync()),

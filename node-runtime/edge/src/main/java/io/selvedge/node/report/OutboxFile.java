@@ -3,8 +3,8 @@
 package io.selvedge.node.report;
 
 import io.selvedge.disk.FileStorage;
-import io.selvedge.report.Outbox;
-import io.selvedge.report.OutboxLine;
+import io.selvedge.report.AuditReportOutbox;
+import io.selvedge.report.ReportOutboxEntry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the lines of an {@link Outbox} on disk. Data from a successful write survives any crash,
- * and a failed write has no effect.
+ * Stores the lines of an {@link AuditReportOutbox} on disk. Data from a successful write survives
+ * any crash, and a failed write has no effect.
  *
  * <p>Torn or corrupt data is skipped when the file is read, and is reported as {@link
  * Contents#damaged}. A {@link Contents#corrupt} file is backed up. Calls block on the disk. Not
@@ -40,7 +40,7 @@ public final class OutboxFile {
    * @param damaged whether lines may be missing; also true if the file did not exist
    * @param corrupt whether the damage is more than the torn tail that a crash leaves
    */
-  public record Contents(List<OutboxLine> lines, boolean damaged, boolean corrupt) {
+  public record Contents(List<ReportOutboxEntry> lines, boolean damaged, boolean corrupt) {
     public Contents {
       lines = List.copyOf(lines);
     }
@@ -73,11 +73,11 @@ public final class OutboxFile {
    * data indicates corruption.
    */
   private static Contents read(byte[] content) {
-    var lines = new ArrayList<OutboxLine>();
+    var lines = new ArrayList<ReportOutboxEntry>();
     int good = 0;
     int last = 0;
     for (int at = 0; at < content.length; ) {
-      var frame = OutboxFrame.read(content, at);
+      var frame = ReportOutboxEntryCodec.read(content, at);
       if (frame == null) {
         at++;
         continue;
@@ -90,7 +90,7 @@ public final class OutboxFile {
       }
     }
     boolean damaged = good < content.length || content.length == 0;
-    int inSequence = damaged ? lines.size() : OutboxLine.inSequence(lines);
+    int inSequence = damaged ? lines.size() : ReportOutboxEntry.inSequence(lines);
     boolean nothing = lines.isEmpty() && content.length > 0;
     boolean corrupt = good < last || inSequence < lines.size() || nothing;
     return new Contents(lines.subList(0, inSequence), damaged || corrupt, corrupt);
@@ -113,11 +113,11 @@ public final class OutboxFile {
   }
 
   /** Writes the pending lines, and returns once they are durable. */
-  public void write(Outbox.PendingWrite pending) throws IOException {
+  public void write(AuditReportOutbox.PendingWrite pending) throws IOException {
     switch (pending) {
-      case Outbox.NoWrite _ -> {}
-      case Outbox.Append(var lines) -> append(lines);
-      case Outbox.Rewrite(var lines) -> rewrite(lines);
+      case AuditReportOutbox.NoWrite _ -> {}
+      case AuditReportOutbox.Append(var lines) -> append(lines);
+      case AuditReportOutbox.Rewrite(var lines) -> rewrite(lines);
     }
   }
 
@@ -129,13 +129,14 @@ public final class OutboxFile {
     return end > Math.max(COMPACTION_THRESHOLD, 2 * liveBytes);
   }
 
-  private void append(List<OutboxLine> lines) throws IOException {
+  private void append(List<ReportOutboxEntry> lines) throws IOException {
     if (hasTornTail) {
       disk.truncate(NAME, end);
       hasTornTail = false;
     }
     var bytes = new ByteArrayOutputStream();
-    lines.forEach(line -> bytes.writeBytes(OutboxFrame.encode(end + bytes.size(), line)));
+    lines.forEach(
+        line -> bytes.writeBytes(ReportOutboxEntryCodec.encode(end + bytes.size(), line)));
     hasTornTail = true;
     disk.append(NAME, bytes.toByteArray());
     disk.force(NAME);
@@ -143,9 +144,9 @@ public final class OutboxFile {
     end += bytes.size();
   }
 
-  private void rewrite(List<OutboxLine> lines) throws IOException {
+  private void rewrite(List<ReportOutboxEntry> lines) throws IOException {
     var bytes = new ByteArrayOutputStream();
-    lines.forEach(line -> bytes.writeBytes(OutboxFrame.encode(bytes.size(), line)));
+    lines.forEach(line -> bytes.writeBytes(ReportOutboxEntryCodec.encode(bytes.size(), line)));
     disk.replace(NAME, out -> out.write(bytes.toByteArray()));
     end = bytes.size();
     hasTornTail = false;

@@ -9,13 +9,13 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.HybridTimestamp;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.Signer;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.report.HybridClock;
-import io.selvedge.report.JournalQuota;
-import io.selvedge.report.JournalQuotas;
+import io.selvedge.report.NodeReportQuota;
+import io.selvedge.report.NodeReportQuotaTable;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
 import io.selvedge.wire.ReportMessageCodec;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The actor that receives node reports on a cloud node. It passes each message to the {@link
- * ReportSink} and acknowledges the message once the sink has stored it. The actor can lose its
+ * AuditReportSink} and acknowledges the message once the sink has stored it. The actor can lose its
  * state without harm.
  */
 public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActor.Command> {
@@ -45,7 +45,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
   public sealed interface Command {}
 
   /** Updates the gateway's view. */
-  record UpdateView(View view) implements Command {}
+  record UpdateView(TrustedFabricView view) implements Command {}
 
   /**
    * A report message received from a node.
@@ -54,7 +54,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
    *     can accept another message
    */
   record ReportReceived(
-      ReportRouter.Sender from,
+      ReportDatagramRouter.Sender from,
       ReportMessage.FromNode message,
       DatagramTransport transport,
       Runnable done)
@@ -62,24 +62,24 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
 
   private record SinkCompleted(
       ReportReceived received,
-      @Nullable JournalQuota quota,
+      @Nullable NodeReportQuota quota,
       @Nullable ReportAck receipt,
       @Nullable Throwable failure)
       implements Command {}
 
   private final Signer signer;
-  private final ReportSink sink;
+  private final AuditReportSink sink;
   private final InstantSource wallClock;
   private final InstantSource monotonicClock;
   private final ReportRateLimiter rates = new ReportRateLimiter();
-  private final JournalQuotas quotas = new JournalQuotas();
+  private final NodeReportQuotaTable quotas = new NodeReportQuotaTable();
   private HybridClock clock = new HybridClock(HybridTimestamp.ZERO);
-  private @Nullable View view;
+  private @Nullable TrustedFabricView view;
 
   private ReportGatewayActor(
       ActorContext<Command> context,
       Signer signer,
-      ReportSink sink,
+      AuditReportSink sink,
       InstantSource wallClock,
       InstantSource monotonicClock) {
     super(context);
@@ -90,7 +90,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
   }
 
   public static Behavior<Command> create(
-      Signer signer, ReportSink sink, InstantSource wallClock, InstantSource monotonicClock) {
+      Signer signer, AuditReportSink sink, InstantSource wallClock, InstantSource monotonicClock) {
     return Behaviors.setup(
         context -> new ReportGatewayActor(context, signer, sink, wallClock, monotonicClock));
   }
@@ -137,7 +137,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
    * Returns the quota that limits how much a node may write to the authority's journal. Returns
    * null for the local node, which has no quota.
    */
-  private @Nullable JournalQuota quota(View currentView, Subject node) {
+  private @Nullable NodeReportQuota quota(TrustedFabricView currentView, RecordSubjectId node) {
     var grant = currentView.nodeGrant(node);
     if (grant == null || !grant.isConnectorOrAuthority()) {
       return quotas.of(node);

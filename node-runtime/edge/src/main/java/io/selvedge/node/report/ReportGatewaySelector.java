@@ -5,8 +5,8 @@ package io.selvedge.node.report;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Subject;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -22,21 +22,21 @@ final class ReportGatewaySelector {
   /** The number of consecutive timeouts after which the next gateway is tried. */
   private static final int MAX_TIMEOUTS = 3;
 
-  private final Subject self;
-  private SortedSet<Subject> reachable = new TreeSet<>();
+  private final RecordSubjectId self;
+  private SortedSet<RecordSubjectId> reachable = new TreeSet<>();
   private int index;
   private int timeouts;
 
-  ReportGatewaySelector(Subject self) {
+  ReportGatewaySelector(RecordSubjectId self) {
     this.self = self;
   }
 
-  void reachable(SortedSet<Subject> peers) {
+  void reachable(SortedSet<RecordSubjectId> peers) {
     reachable = peers;
   }
 
   /** Returns the fabric address of the selected gateway, or null if none is reachable. */
-  @Nullable IpAddress choose(View view, int timeouts) {
+  @Nullable IpAddress choose(TrustedFabricView view, int timeouts) {
     var own = view.nodeGrant(self);
     if (own != null && acceptsReports(own)) {
       return own.fabricAddress();
@@ -58,14 +58,14 @@ final class ReportGatewaySelector {
   }
 
   /** Returns all gateways, provided that a connector is reachable. */
-  private List<IpAddress> relayedGateways(View view) {
+  private List<IpAddress> relayedGateways(TrustedFabricView view) {
     if (reachable.stream()
         .map(view::grant)
         .noneMatch(grant -> grant != null && grant.payload().isConnector())) {
       return List.of();
     }
     return view.cloudGrants().values().stream()
-        .map(View.TrustedPayload::payload)
+        .map(TrustedFabricView.TrustedPayload::payload)
         .filter(grant -> acceptsReports(grant))
         .map(Payload.NodeGrant::fabricAddress)
         .toList();
@@ -79,7 +79,7 @@ final class ReportGatewaySelector {
    * Returns whether the view contains a node that accepts reports and has the given fabric address
    * and record key.
    */
-  static boolean isGateway(View view, IpAddress address, RecordPublicKey key) {
+  static boolean isGateway(TrustedFabricView view, IpAddress address, RecordPublicKey key) {
     var node = view.nodeAt(address);
     var grant = view.nodeGrant(node);
     return grant != null && acceptsReports(grant) && grant.recordKey().equals(key);

@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Instant;
 
 /**
@@ -18,16 +18,16 @@ import java.time.Instant;
  * edge nodes. Not thread-safe.
  */
 final class ReportRateLimiter {
-  private final KeyedLimiter<Subject> edgeLimiter =
+  private final KeyedLimiter<RecordSubjectId> edgeLimiter =
       new KeyedLimiter<>(FloodLimits.EDGE_REPORT_BYTES);
-  private final KeyedLimiter<Subject> cloudLimiter =
+  private final KeyedLimiter<RecordSubjectId> cloudLimiter =
       new KeyedLimiter<>(FloodLimits.CLOUD_REPORT_BYTES);
 
   /**
    * Returns whether a node may send the given number of bytes now, and charges them to the node if
    * so.
    */
-  boolean take(View view, Subject from, int bytes, Instant now) {
+  boolean take(TrustedFabricView view, RecordSubjectId from, int bytes, Instant now) {
     var grant = view.nodeGrant(from);
     var rates = grant == null || grant.isEdge() ? edgeLimiter : cloudLimiter;
     return rates.tryTake(from, SignedDatagram.cost(bytes), now);

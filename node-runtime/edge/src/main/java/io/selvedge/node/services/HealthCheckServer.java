@@ -4,8 +4,8 @@ package io.selvedge.node.services;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
-import io.selvedge.socket.Sockets;
+import io.selvedge.plan.service.ServiceLoadBalancingPlanner.HealthCheckResponse;
+import io.selvedge.socket.SocketOperations;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -59,7 +59,7 @@ final class HealthCheckServer implements AutoCloseable {
                 Collectors.toMap(HealthCheckResponse::port, each -> each, (first, _) -> first));
     listeners.forEach((port, listener) -> {
       if (!checks.containsKey(port)) {
-        Sockets.closeQuietly(listener);
+        SocketOperations.closeQuietly(listener);
       }
     });
     listeners.keySet().retainAll(checks.keySet());
@@ -90,7 +90,7 @@ final class HealthCheckServer implements AutoCloseable {
           connections.removeIf(Socket::isClosed);
           connections.add(client);
           if (connections.size() > MAX_CONNECTIONS) {
-            Sockets.closeQuietly(connections.remove());
+            SocketOperations.closeQuietly(connections.remove());
           }
         }
         Thread.ofVirtual().name(COMPONENT).start(() -> respond(client));

@@ -2,28 +2,28 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.services;
 
-import io.selvedge.driver.PodSource;
-import io.selvedge.driver.ServiceTable;
+import io.selvedge.driver.RunningPodLister;
+import io.selvedge.driver.ServiceLoadBalancerTable;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.LocalServicePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PeerLatencies;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PathHealth;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.service.EndpointReachabilityView;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.service.EndpointReachabilitySnapshot;
 import io.selvedge.plan.service.LocalPodReporter;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.plan.service.ServiceExporter;
 import io.selvedge.plan.service.ServiceFrontendPlanner;
-import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
+import io.selvedge.plan.service.ServiceLoadBalancingPlanner.HealthCheckResponse;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.time.Duration;
@@ -76,8 +76,8 @@ public final class ServiceController {
   private final long started;
   private final ServiceExporter exporter;
   private Backoff backoff = Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(10));
-  private NodeEffect.@Nullable UpdateServices desired;
-  private PodSource.@Nullable Snapshot pods;
+  private NodeAgentEffect.@Nullable UpdateServices desired;
+  private RunningPodLister.@Nullable Snapshot pods;
   private boolean podsRead;
   private @Nullable ServiceFrontendPlanner frontends;
   private @Nullable LocalPodReporter podReporter;
@@ -105,10 +105,10 @@ public final class ServiceController {
    */
   public record Dependencies(
       boolean rulesEnabled,
-      ServiceTable table,
+      ServiceLoadBalancerTable table,
       DriverOperationCounter ledger,
-      StatusRegistry statusRegistry,
-      Consumer<NodeInput> core,
+      NodeStatusRegistry statusRegistry,
+      Consumer<NodeAgentInputEvent> core,
       Consumer<ServiceDnsSnapshot> dns,
       InstantSource wallClock,
       LongSupplier millis) {}
@@ -122,13 +122,13 @@ public final class ServiceController {
     deps.ledger().register(COMPONENT);
   }
 
-  public void update(NodeEffect.UpdateServices now) {
+  public void update(NodeAgentEffect.UpdateServices now) {
     desired = now;
     links.probed(now.peers(), deps.millis().getAsLong());
   }
 
   /** Updates the list of running pods. Null means that the list is unavailable. */
-  public void updatePods(PodSource.@Nullable Snapshot now) {
+  public void updatePods(RunningPodLister.@Nullable Snapshot now) {
     pods = now;
     podsRead = true;
   }
@@ -164,7 +164,7 @@ public final class ServiceController {
     }
     var known =
         now.plan().peers().values().stream()
-            .filter(peer -> peer.kind() == PeerPlan.PeeringReason.CONNECTOR)
+            .filter(peer -> peer.kind() == PeerTunnelPlan.PeeringReason.CONNECTOR)
             .flatMap(peer -> Stream.ofNullable(now.peers().get(peer.peer())))
             .map(PeerHealthFlapDamper.ProbeResult::health)
             .filter(health -> health != PathHealth.UNKNOWN)
@@ -193,7 +193,7 @@ public final class ServiceController {
     var locality =
         now.services().isEmpty()
             ? null
-            : EndpointReachabilityView.of(now.view(), now.plan(), peerLinks, previous);
+            : EndpointReachabilitySnapshot.of(now.view(), now.plan(), peerLinks, previous);
     locality = locality == null ? null : locality.withExports(now.exports());
     long due = Math.min(links.due(millis), reconcileRules(now.services(), locality, millis));
     due = Math.min(due, exporter.due());
@@ -205,7 +205,7 @@ public final class ServiceController {
     }
     deps.statusRegistry()
         .publish(
-            new StatusRegistry.ServiceRuleInputs(
+            new NodeStatusRegistry.ServiceRuleInputs(
                 now.services(), locality, pods == null ? "" : pods.source(), inputs));
     return Math.clamp(due - millis, 1, CONFLICT_CHECK_MILLIS);
   }
@@ -224,7 +224,7 @@ public final class ServiceController {
   }
 
   private long reconcileRules(
-      TrustedServices services, @Nullable EndpointReachabilityView locality, long millis) {
+      TrustedServices services, @Nullable EndpointReachabilitySnapshot locality, long millis) {
     try {
       if (rulesState == RulesState.UNKNOWN && millis < retryAt) {
         return retryAt;
@@ -260,7 +260,7 @@ public final class ServiceController {
     }
   }
 
-  private void applyRules(TrustedServices services, EndpointReachabilityView locality)
+  private void applyRules(TrustedServices services, EndpointReachabilitySnapshot locality)
       throws IOException {
     var change =
         frontends == null || rulesState != RulesState.APPLIED
@@ -311,16 +311,16 @@ public final class ServiceController {
   }
 
   private void publishExports(
-      ServiceDnsSnapshot inputs, NodeEffect.UpdateServices now, long millis) {
+      ServiceDnsSnapshot inputs, NodeAgentEffect.UpdateServices now, long millis) {
     var parts = exporter.next(inputs, now.peers(), millis);
     if (parts != null) {
-      deps.core().accept(new NodeInput.LocalExportsChanged(parts));
+      deps.core().accept(new NodeAgentInputEvent.LocalExportsChanged(parts));
     }
     deps.statusRegistry().problems().set(UNEXPORTED, exporter.warning());
   }
 
   private long publishPods(
-      NodeEffect.UpdateServices now, EndpointReachabilityView locality, long millis) {
+      NodeAgentEffect.UpdateServices now, EndpointReachabilitySnapshot locality, long millis) {
     if (!podsRead) {
       return Long.MAX_VALUE;
     }
@@ -350,16 +350,16 @@ public final class ServiceController {
    * Publishes the latencies to Community peers. Paths to and from connectors are omitted, because a
    * connector has too many peers and each peer measures its own path to the connector.
    */
-  private long publishLatencies(NodeEffect.UpdateServices now, long millis) {
+  private long publishLatencies(NodeAgentEffect.UpdateServices now, long millis) {
     if (millis < started + WARM_UP_MILLIS) {
       return started + WARM_UP_MILLIS;
     }
-    var distances = new TreeMap<Subject, Integer>();
+    var distances = new TreeMap<RecordSubjectId, Integer>();
     var own = now.view().nodeGrant(now.plan().self());
     boolean inCommunity = own == null || !own.communities().isEmpty();
-    for (var peer : inCommunity ? now.plan().peers().values() : List.<PeerPlan>of()) {
+    for (var peer : inCommunity ? now.plan().peers().values() : List.<PeerTunnelPlan>of()) {
       var probed = now.peers().get(peer.peer());
-      if (peer.kind() == PeerPlan.PeeringReason.COMMUNITY
+      if (peer.kind() == PeerTunnelPlan.PeeringReason.COMMUNITY
           && probed != null
           && probed.distance() > 0
           && distances.size() < LINKS_MAX) {
@@ -377,7 +377,7 @@ public final class ServiceController {
   private void publish(Payload now, Payload inView) {
     if (!now.equals(published.getOrDefault(now.type(), inView))) {
       published.put(now.type(), now);
-      deps.core().accept(new NodeInput.LocalRecordChanged(now));
+      deps.core().accept(new NodeAgentInputEvent.LocalRecordChanged(now));
     }
   }
 }

@@ -10,14 +10,14 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.selvedge.driver.PodSource;
-import io.selvedge.driver.ServiceTable;
+import io.selvedge.driver.RunningPodLister;
+import io.selvedge.driver.ServiceLoadBalancerTable;
 import io.selvedge.model.Problem;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,9 +42,9 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
   public sealed interface Command {}
 
   /** Updates the services, view, plan and probe results from which the rules are computed. */
-  public record Update(NodeEffect.UpdateServices update) implements Command {}
+  public record Update(NodeAgentEffect.UpdateServices update) implements Command {}
 
-  private record PodsChanged(PodSource.@Nullable Snapshot pods) implements Command {}
+  private record PodsChanged(RunningPodLister.@Nullable Snapshot pods) implements Command {}
 
   private record NftTableModified() implements Command {}
 
@@ -59,7 +59,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
      * Opens the service table. The {@code touched} callback runs, on any thread, when another
      * program may have changed the table.
      */
-    ServiceTable open(Runnable touched) throws IOException;
+    ServiceLoadBalancerTable open(Runnable touched) throws IOException;
   }
 
   /**
@@ -71,19 +71,19 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
   public record Dependencies(
       boolean rulesEnabled,
       TableFactory tables,
-      PodWatch pods,
+      LocalPodWatcher pods,
       DriverOperationCounter ledger,
-      StatusRegistry statusRegistry,
-      Consumer<NodeInput> core,
+      NodeStatusRegistry statusRegistry,
+      Consumer<NodeAgentInputEvent> core,
       Consumer<ServiceDnsSnapshot> dns) {}
 
   private final TimerScheduler<Command> timers;
   private final Dependencies deps;
-  private final ServiceTable table;
+  private final ServiceLoadBalancerTable table;
   private final ServiceController controller;
   private final HealthCheckServer healthChecks;
   private final AtomicBoolean touched = new AtomicBoolean();
-  private final Consumer<PodSource.@Nullable Snapshot> podListener;
+  private final Consumer<RunningPodLister.@Nullable Snapshot> podListener;
   private boolean scheduled;
 
   private ServicesActor(

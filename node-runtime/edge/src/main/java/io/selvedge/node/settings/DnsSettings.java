@@ -7,7 +7,7 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
@@ -55,7 +55,7 @@ public record DnsSettings(
     var zones =
         read(
             "domain",
-            () -> new ZoneSettings(DomainName.parse(dns.getString("domain")), ttl, addresses));
+            () -> new DnsZoneSettings(DomainName.parse(dns.getString("domain")), ttl, addresses));
     var stale =
         Duration.ofSeconds(
             requireInRange(
@@ -125,7 +125,8 @@ public record DnsSettings(
     return address;
   }
 
-  private static Map<DomainName, List<InetSocketAddress>> forwards(Config dns, ZoneSettings zones) {
+  private static Map<DomainName, List<InetSocketAddress>> forwards(
+      Config dns, DnsZoneSettings zones) {
     var forwards = new HashMap<DomainName, List<InetSocketAddress>>();
     for (var forward : dns.getConfigList("forwards")) {
       var zone = DomainName.parse(forward.getString("zone"));

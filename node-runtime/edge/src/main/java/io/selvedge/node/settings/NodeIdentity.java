@@ -6,14 +6,14 @@ import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import java.util.List;
  *     connectors' grants and the root's list of trusted authorities
  */
 public record NodeIdentity(
-    Subject subject,
+    RecordSubjectId subject,
     NodeGrant grant,
     RecordPublicKey root,
     RecordSigner signer,
@@ -52,7 +52,7 @@ public record NodeIdentity(
     var keys = RecordKeyPair.fromPem(SecretFile.text(requireFile(enrollment, "record.key")));
     var records = RecordBundleFile.read(enrollment.resolve("records"));
     var decoded = SignedRecordFilters.decoded(records);
-    var view = View.of(decoded, root);
+    var view = TrustedFabricView.of(decoded, root);
     var self = view.writerOf(keys.recordKey());
     var grant = view.nodeGrant(self);
     if (self == null || grant == null) {

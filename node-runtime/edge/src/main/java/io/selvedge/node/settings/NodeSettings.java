@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
 import io.selvedge.model.Backoff;
-import io.selvedge.model.Role;
+import io.selvedge.model.NodeRole;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.File;
 import java.io.IOException;
@@ -228,7 +228,7 @@ public record NodeSettings(
   }
 
   /** Returns the host-specific planner inputs for a node with the given roles. */
-  public HostNetworkSettings hostConfig(Set<Role> roles) {
+  public HostNetworkSettings hostConfig(Set<NodeRole> roles) {
     return new HostNetworkSettings(
         HostNetworkSettings.RELAY_DEVICE,
         HostNetworkSettings.DIRECT_DEVICE,
@@ -237,9 +237,9 @@ public record NodeSettings(
         controlPort,
         gatewayPort,
         clusterPort,
-        roles.contains(Role.CLOUD) ? apiPort : 0,
+        roles.contains(NodeRole.CLOUD) ? apiPort : 0,
         hasIpv6(),
-        !roles.contains(Role.EDGE),
+        !roles.contains(NodeRole.EDGE),
         dns().addresses().stream().filter(each -> !each.isV6() || hasIpv6()).toList());
   }
 

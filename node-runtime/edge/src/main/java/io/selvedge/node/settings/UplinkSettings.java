@@ -5,7 +5,7 @@ package io.selvedge.node.settings;
 import com.typesafe.config.Config;
 import io.selvedge.model.Cidr;
 import io.selvedge.paths.MeteredUplinkBudget;
-import io.selvedge.plan.Nat64;
+import io.selvedge.plan.Nat64Prefix;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param configured the configured uplinks, lowest cost first; if empty, the host's routes decide
  * @param nat64 the NAT64 prefix, or null to discover it automatically
  */
-public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 nat64) {
+public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64Prefix nat64) {
   private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "reset-day");
   private static final int LAST_DAY = 28;
 
@@ -44,7 +44,7 @@ public record UplinkSettings(List<ConfiguredUplink> configured, @Nullable Nat64 
     var prefix = config.getString("nat64-prefix");
     try {
       return new UplinkSettings(
-          configured, prefix.equals("auto") ? null : new Nat64(Cidr.parse(prefix)));
+          configured, prefix.equals("auto") ? null : new Nat64Prefix(Cidr.parse(prefix)));
     } catch (IllegalArgumentException invalid) {
       throw new IllegalArgumentException(
           "selvedge.node.nat64-prefix must be auto or a prefix: " + invalid.getMessage(), invalid);

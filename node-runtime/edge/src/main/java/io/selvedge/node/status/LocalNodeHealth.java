@@ -7,7 +7,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.PeerTunnelPlan;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -50,7 +50,7 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
   }
 
   /** Evaluates the current status of a node. */
-  public static LocalNodeHealth of(StatusRegistry status) {
+  public static LocalNodeHealth of(NodeStatusRegistry status) {
     var host = status.host();
     var plan = host.plan();
     var edgesFault = status.problems().get(EDGES_FAULT);
@@ -74,10 +74,10 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
     boolean isConnector = isConnector(status);
     var connectors = new ArrayList<>(isConnector ? tunnels.values() : List.<PeerHealth>of());
     boolean reachesOtherSite = false;
-    for (var peer : isConnector ? List.<PeerPlan>of() : plan.peers().values()) {
+    for (var peer : isConnector ? List.<PeerTunnelPlan>of() : plan.peers().values()) {
       var tunnel = tunnels.get(peer.name());
       var path = paths.get(peer.name());
-      if (tunnel != null && peer.kind() == PeerPlan.PeeringReason.CONNECTOR) {
+      if (tunnel != null && peer.kind() == PeerTunnelPlan.PeeringReason.CONNECTOR) {
         connectors.add(tunnel);
       } else if (tunnel != null && path != null && path.type() != PeerPath.PathType.LAN) {
         reachesOtherSite |= passesTraffic(tunnel);
@@ -165,7 +165,7 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
     return tunnel.health() == PathHealth.HEALTHY || tunnel.health() == PathHealth.DEGRADED;
   }
 
-  private static boolean isConnector(StatusRegistry status) {
+  private static boolean isConnector(NodeStatusRegistry status) {
     var state = status.viewAndPlan();
     var grant = state == null ? null : state.ownGrant();
     return grant != null && grant.isConnector();

@@ -4,9 +4,9 @@ package io.selvedge.node.status;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Texts;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +51,7 @@ public record PlanningFaultReporter(ActiveProblems problems) {
       return;
     }
     var overlaps =
-        Texts.join(
+        TextFormatting.join(
             ", ", prefixes.entrySet(), each -> each.getKey() + " overlaps " + each.getValue());
     problems.set(
         "underlay",
@@ -67,7 +67,7 @@ public record PlanningFaultReporter(ActiveProblems problems) {
    * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6
    * support, and clears the fault otherwise.
    */
-  public void checkAddress(View view, Plan plan) {
+  public void checkAddress(TrustedFabricView view, NodeNetworkPlan plan) {
     var own = view.nodeGrant(plan.self());
     if (own != null
         && view.settings() != null

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import io.selvedge.replication.policy.TrustedPolicies;
 import java.time.Instant;
 import java.util.List;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record PolicyEnforcementState(
     Mode mode,
     TrustedPolicies policies,
-    List<PodAttachment> attachments,
+    List<PodBridgeAttachment> attachments,
     Set<String> closedPorts,
     Map<String, Map<String, String>> runtimeLabels,
     int isolatedPods,

@@ -47,7 +47,7 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
       new FailureReporter("record-store", "check that the disk is writable and has free space");
 
   private final FileStorage disk;
-  private final StoreWriter files;
+  private final RecordStoreWriter files;
   private final RecordIndex index;
   private final RecoveryReport report;
   private final long threshold;
@@ -85,8 +85,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
 
   private FileRecordStore(
       FileStorage disk,
-      StoreWriter files,
-      StoreFileLoader recovery,
+      RecordStoreWriter files,
+      RecordStoreFileLoader recovery,
       RecoveryReport report,
       long threshold) {
     this.disk = disk;
@@ -121,10 +121,10 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
       throws IOException {
     disk.lock();
     try {
-      var known = StoreHmacKey.read(disk);
-      var recovery = StoreFileLoader.of(disk, known, verifier);
-      var key = known == null ? StoreHmacKey.generate(disk, random) : known;
-      return new StoreRepair(disk, key, recovery).open(threshold);
+      var known = RecordStoreHmacKey.read(disk);
+      var recovery = RecordStoreFileLoader.of(disk, known, verifier);
+      var key = known == null ? RecordStoreHmacKey.generate(disk, random) : known;
+      return new RecordStoreRepair(disk, key, recovery).open(threshold);
     } catch (IOException | RuntimeException notOpened) {
       disk.close();
       throw notOpened;
@@ -143,8 +143,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     }
     var disk = DirectoryFileStorage.at(directory);
     for (int attempt = 0; attempt < MAX_PEEK_ATTEMPTS; attempt++) {
-      var recovery = StoreFileLoader.of(disk, StoreHmacKey.read(disk), verifier);
-      if (StoreFileLoader.generation(disk) == recovery.generation()) {
+      var recovery = RecordStoreFileLoader.of(disk, RecordStoreHmacKey.read(disk), verifier);
+      if (RecordStoreFileLoader.generation(disk) == recovery.generation()) {
         return recovery.records();
       }
     }
@@ -153,8 +153,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
 
   static FileRecordStore of(
       FileStorage disk,
-      StoreWriter files,
-      StoreFileLoader recovery,
+      RecordStoreWriter files,
+      RecordStoreFileLoader recovery,
       RecoveryReport report,
       long threshold) {
     return new FileRecordStore(disk, files, recovery, report, threshold);
@@ -218,7 +218,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     var locations =
         appendFrames(
             fresh.stream()
-                .map(record -> new StoreFrame(StoreFrame.Kind.RECORD, record.bytes()))
+                .map(record ->
+                    new RecordStoreFileEntry(RecordStoreFileEntry.Kind.RECORD, record.bytes()))
                 .toList());
     for (int i = 0; i < locations.size(); i++) {
       index.merge(fresh.get(i), locations.get(i));
@@ -236,7 +237,10 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
    */
   public void delete(Collection<Bytes> hashes) throws IOException {
     var stored = hashes.stream().filter(hash -> index.location(hash) != null).distinct().toList();
-    appendFrames(stored.stream().map(hash -> new StoreFrame(StoreFrame.Kind.DROP, hash)).toList());
+    appendFrames(
+        stored.stream()
+            .map(hash -> new RecordStoreFileEntry(RecordStoreFileEntry.Kind.DROP, hash))
+            .toList());
     stored.forEach(index::remove);
   }
 
@@ -245,7 +249,8 @@ public final class FileRecordStore implements RecordBodyReader, AutoCloseable {
     disk.close();
   }
 
-  private List<RecordFileLocation> appendFrames(List<StoreFrame> frames) throws IOException {
+  private List<RecordFileLocation> appendFrames(List<RecordStoreFileEntry> frames)
+      throws IOException {
     initialRecords = null;
     if (frames.isEmpty()) {
       return List.of();

@@ -3,7 +3,7 @@
 package io.selvedge.node.uplinks;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.Nat64;
+import io.selvedge.plan.Nat64Prefix;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 final class Nat64Discovery {
   private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(15);
 
-  private volatile @Nullable Nat64 found;
+  private volatile @Nullable Nat64Prefix found;
   private long due = System.nanoTime();
 
   /**
    * Returns the most recently discovered NAT64 prefix, or null if there is none. Starts a new
    * lookup if the refresh interval has passed.
    */
-  @Nullable Nat64 current() {
+  @Nullable Nat64Prefix current() {
     if (System.nanoTime() - due >= 0) {
       due = System.nanoTime() + REFRESH_INTERVAL.toNanos();
       Thread.ofPlatform().daemon().name("nat64").start(this::lookUp);
@@ -36,7 +36,7 @@ final class Nat64Discovery {
     try {
       var answers =
           Stream.of(InetAddress.getAllByName("ipv4only.arpa")).map(IpAddress::of).toList();
-      found = Nat64.of(answers).orElse(null);
+      found = Nat64Prefix.of(answers).orElse(null);
     } catch (UnknownHostException unresolved) {
       // The previous result remains in use.
     }

@@ -10,12 +10,12 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.UdpIkeProber;
-import io.selvedge.node.replication.AddressScanSchedule;
+import io.selvedge.node.replication.HostAddressRescanSchedule;
 import io.selvedge.node.replication.UnderlayAddressReader;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.settings.UplinkSettings;
 import io.selvedge.node.status.MonotonicClock;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.node.status.UplinkInterfaceState.Status;
 import io.selvedge.paths.IkeEndpoint;
@@ -23,11 +23,11 @@ import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.select.UplinkSelector;
 import io.selvedge.paths.select.UplinkSelector.Candidate;
 import io.selvedge.paths.select.UplinkSelector.ProbePolicy;
-import io.selvedge.plan.Nat64;
-import io.selvedge.plan.PeerPlan;
+import io.selvedge.plan.Nat64Prefix;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
-import io.selvedge.plan.UplinkChoice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.LocalDate;
@@ -66,11 +66,11 @@ public final class UplinkController implements AutoCloseable {
 
   private final UplinkSettings settings;
   private final UnderlayAddressReader host;
-  private final AddressScanSchedule scanSchedule;
-  private final StatusRegistry statusRegistry;
+  private final HostAddressRescanSchedule scanSchedule;
+  private final NodeStatusRegistry statusRegistry;
   private final PodTrafficIdleTracker activity;
   private final Path choiceFile;
-  private final Map<String, UplinkMeter> meters = new HashMap<>();
+  private final Map<String, UplinkDataUsageMeter> meters = new HashMap<>();
   private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
   private final Map<Uplink, Integer> exhaustedRounds = new HashMap<>();
   private final Nat64Discovery nat64Discovery = new Nat64Discovery();
@@ -89,17 +89,18 @@ public final class UplinkController implements AutoCloseable {
   public UplinkController(
       NodeSettings node,
       LongSupplier changes,
-      StatusRegistry statusRegistry,
+      NodeStatusRegistry statusRegistry,
       PodTrafficIdleTracker activity) {
     this.settings = node.uplinks();
     this.host = UnderlayAddressReader.of(node);
-    this.scanSchedule = new AddressScanSchedule(changes);
+    this.scanSchedule = new HostAddressRescanSchedule(changes);
     this.statusRegistry = statusRegistry;
     this.activity = activity;
     this.choiceFile = node.dataDir().resolve("uplink");
     for (var each : settings.configured()) {
       if (each.budget() != null) {
-        meters.put(each.device(), new UplinkMeter(each.device(), each.budget(), node.dataDir()));
+        meters.put(
+            each.device(), new UplinkDataUsageMeter(each.device(), each.budget(), node.dataDir()));
       }
     }
   }
@@ -108,7 +109,7 @@ public final class UplinkController implements AutoCloseable {
    * Runs one round of uplink selection and returns the current choice. Must be called once before
    * the first plan is computed, and then once per second unless {@link #isIdle}.
    */
-  public synchronized UplinkChoice next() {
+  public synchronized SelectedUplinks next() {
     refresh();
     var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
     var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
@@ -134,7 +135,7 @@ public final class UplinkController implements AutoCloseable {
         usable.isEmpty()
             && settings.configured().stream().anyMatch(each -> isExhausted(each.device()));
     var choice =
-        new UplinkChoice(
+        new SelectedUplinks(
             selected,
             isManaged() ? present : List.of(),
             chosen == null ? null : nat64(chosen),
@@ -243,7 +244,7 @@ public final class UplinkController implements AutoCloseable {
    * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no
    * prefix is known.
    */
-  private @Nullable Nat64 nat64(Uplink uplink) {
+  private @Nullable Nat64Prefix nat64(Uplink uplink) {
     if (!uplink.address().isV6() || siblings(uplink).findAny().isPresent()) {
       return null;
     }
@@ -255,16 +256,16 @@ public final class UplinkController implements AutoCloseable {
     var peers =
         peers()
             .filter(peer ->
-                peer.via() == PeerPlan.PathType.DIRECT
+                peer.via() == PeerTunnelPlan.PathType.DIRECT
                     && peer.alternates().punch() == null
-                    && UplinkChoice.usesDefaultRoute(peer, localNetwork))
-            .sorted(Comparator.comparing(PeerPlan::daemon))
+                    && SelectedUplinks.usesDefaultRoute(peer, localNetwork))
+            .sorted(Comparator.comparing(PeerTunnelPlan::daemon))
             .toList();
     var candidates = new ArrayList<Candidate>();
     for (var uplink : usable) {
       var nat64 = nat64(uplink);
       if (endpoints(
-              peers.stream().filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY),
+              peers.stream().filter(peer -> peer.daemon() == PeerTunnelPlan.IkeDaemon.RELAY),
               uplink,
               nat64)
           .findAny()
@@ -284,16 +285,16 @@ public final class UplinkController implements AutoCloseable {
   }
 
   private static Stream<IkeEndpoint> endpoints(
-      Stream<PeerPlan> peers, Uplink uplink, @Nullable Nat64 nat64) {
+      Stream<PeerTunnelPlan> peers, Uplink uplink, @Nullable Nat64Prefix nat64) {
     return peers
         .flatMap(peer -> Stream.ofNullable(peer.toMainDaemon()))
         .flatMap(connection ->
             Stream.ofNullable(
-                    UplinkChoice.reachableAddress(connection.remoteAddresses(), uplink, nat64))
+                    SelectedUplinks.reachableAddress(connection.remoteAddresses(), uplink, nat64))
                 .map(address -> new IkeEndpoint(address, connection.remotePorts().getLast())));
   }
 
-  private Stream<PeerPlan> peers() {
+  private Stream<PeerTunnelPlan> peers() {
     return Optional.ofNullable(statusRegistry.viewAndPlan()).stream()
         .flatMap(decided -> decided.plan().peers().values().stream());
   }
@@ -301,7 +302,7 @@ public final class UplinkController implements AutoCloseable {
   /** Returns whether none of the tunnels to connectors is healthy. */
   private boolean areConnectorsUnhealthy() {
     return peers()
-        .filter(peer -> peer.daemon() == PeerPlan.IkeDaemon.RELAY)
+        .filter(peer -> peer.daemon() == PeerTunnelPlan.IkeDaemon.RELAY)
         .flatMap(peer -> Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
         .noneMatch(known -> known.health() == PathHealth.HEALTHY && !known.quality().isSuspect());
   }

@@ -5,10 +5,10 @@ package io.selvedge.node.uplinks;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.replication.AddressScanSchedule;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.replication.HostAddressRescanSchedule;
 import io.selvedge.node.timer.AdaptiveTicker;
-import io.selvedge.plan.UplinkChoice;
+import io.selvedge.plan.SelectedUplinks;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -25,22 +25,23 @@ public final class UplinksActor {
 
   private UplinksActor() {}
 
-  public static Behavior<Tick> create(UplinkController controller, Consumer<NodeInput> core) {
+  public static Behavior<Tick> create(
+      UplinkController controller, Consumer<NodeAgentInputEvent> core) {
     return Behaviors.setup(context ->
         Behaviors.withTimers(timers -> {
           var ticker =
               new AdaptiveTicker<>(
-                  context, timers, new Tick(), ROUND_INTERVAL, AddressScanSchedule.INTERVAL);
+                  context, timers, new Tick(), ROUND_INTERVAL, HostAddressRescanSchedule.INTERVAL);
           controller.onChange(ticker::wake);
           return running(null, ticker, controller, core);
         }));
   }
 
   private static Behavior<Tick> running(
-      @Nullable UplinkChoice lastChoice,
+      @Nullable SelectedUplinks lastChoice,
       AdaptiveTicker<Tick> ticker,
       UplinkController controller,
-      Consumer<NodeInput> core) {
+      Consumer<NodeAgentInputEvent> core) {
     return Behaviors.receive(Tick.class)
         .onAnyMessage(_ -> {
           var choice = controller.next();
@@ -48,7 +49,7 @@ public final class UplinksActor {
           if (choice.equals(lastChoice)) {
             return Behaviors.same();
           }
-          core.accept(new NodeInput.UplinkChanged(choice));
+          core.accept(new NodeAgentInputEvent.UplinkChanged(choice));
           return running(choice, ticker, controller, core);
         })
         .onSignal(

@@ -8,13 +8,13 @@ import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.RevocationReceiver;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.replication.trust.View;
-import io.selvedge.socket.LineServer;
+import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.socket.LineProtocolServer;
 import io.selvedge.testing.TestKeys;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code revoke --from} in the command line of an edge, against the socket of node1. */
 class LocalRevokeCommandTest {
   private final SmallFabric fabric = new SmallFabric("127.88.0.0/16", 2);
-  private final AtomicReference<View> view = new AtomicReference<>(fabric.view());
+  private final AtomicReference<TrustedFabricView> view = new AtomicReference<>(fabric.view());
   @TempDir private Path directory = Path.of("");
 
   @Test
@@ -80,8 +80,8 @@ class LocalRevokeCommandTest {
         fabric
             .authority()
             .sign(
-                new Subject(subject.cluster(), "key:" + key.hex()),
-                new Scope.Fabric(),
+                new RecordSubjectId(subject.cluster(), "key:" + key.hex()),
+                new ReplicationScope.Fabric(),
                 new RecordVersion(0, 0),
                 Revocation.ofNode(key, owner));
     return Files.write(directory.resolve("revocation"), LocalRevokeCommand.content(record));
@@ -98,7 +98,7 @@ class LocalRevokeCommandTest {
                 Stream.of("revoke", "--from=" + file, "--socket=" + socket), Stream.of(options))
             .toArray(String[]::new);
     var output = new StringWriter();
-    try (var _ = LineServer.open(socket, LineServer.Handler.of(receiver::answer))) {
+    try (var _ = LineProtocolServer.open(socket, LineProtocolServer.Handler.of(receiver::answer))) {
       var writer = new PrintWriter(output, true);
       return NodeMain.commandLine(LazySubcommands.NONE, arguments)
               .setOut(writer)

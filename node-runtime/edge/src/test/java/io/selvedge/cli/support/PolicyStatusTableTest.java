@@ -5,7 +5,7 @@ package io.selvedge.cli.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.json.Json;
-import io.selvedge.node.diagnostics.PolicySummary;
+import io.selvedge.node.diagnostics.PolicyEnforcementSummary;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ class PolicyStatusTableTest {
     assertThat(PolicyStatusTable.isRelevant(waiting)).isFalse();
   }
 
-  private static PolicySummary summary(Map<String, Object> policy) {
-    return Json.fromTree(policy, PolicySummary.class);
+  private static PolicyEnforcementSummary summary(Map<String, Object> policy) {
+    return Json.fromTree(policy, PolicyEnforcementSummary.class);
   }
 }

@@ -4,7 +4,7 @@ package io.selvedge.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.node.status.StatusRegistry.PeerPaths;
+import io.selvedge.node.status.NodeStatusRegistry.PeerPaths;
 import io.selvedge.paths.PeerPath;
 import java.time.Duration;
 import java.util.ArrayDeque;

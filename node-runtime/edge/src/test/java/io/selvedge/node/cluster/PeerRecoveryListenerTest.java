@@ -4,8 +4,8 @@ package io.selvedge.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
 import java.util.ArrayList;
@@ -15,9 +15,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class PeerRecoveryListenerTest {
-  private static final Subject PEER = new Subject("beijing", "edge2");
+  private static final RecordSubjectId PEER = new RecordSubjectId("beijing", "edge2");
 
-  private final List<Set<Subject>> notifications = new ArrayList<>();
+  private final List<Set<RecordSubjectId>> notifications = new ArrayList<>();
   private final PeerRecoveryListener listener = new PeerRecoveryListener(notifications::add);
 
   @Test
@@ -32,7 +32,8 @@ class PeerRecoveryListenerTest {
   private void probe(PathHealth... results) {
     for (var health : results) {
       listener.accept(
-          new NodeInput.PeersProbed(Map.of(PEER, new PeerHealthFlapDamper.ProbeResult(health, 0))));
+          new NodeAgentInputEvent.PeersProbed(
+              Map.of(PEER, new PeerHealthFlapDamper.ProbeResult(health, 0))));
     }
   }
 }

@@ -11,15 +11,16 @@ public final class AnswerParsers {
   private AnswerParsers() {}
 
   public static void read(String text) {
-    var _ = PeerRequest.parse(text);
+    var _ = PeerDiagnosticsRequest.parse(text);
     var tree = Json.parseUntrusted(text);
     try {
       var reply = Json.fromTree(tree, NodeObservation.class).sanitized();
       var nodes =
           List.of(
-              HealthInputs.Node.of("a", "a", List.of("edge")),
-              HealthInputs.Node.of("b", "b", List.of("connector")));
-      Json.write(HealthModel.evaluate(HealthInputs.recorded(nodes, Map.of("a", reply), Map.of())));
+              HealthModelInputs.Node.of("a", "a", List.of("edge")),
+              HealthModelInputs.Node.of("b", "b", List.of("connector")));
+      Json.write(
+          HealthModel.evaluate(HealthModelInputs.recorded(nodes, Map.of("a", reply), Map.of())));
       return;
     } catch (IllegalArgumentException otherReply) {
       /* The text may be a path instead. */

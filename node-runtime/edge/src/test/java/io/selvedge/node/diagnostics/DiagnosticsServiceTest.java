@@ -10,13 +10,13 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +45,7 @@ class DiagnosticsServiceTest {
 
   private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3);
   private final Map<IpAddress, BiFunction<IpAddress, String, String>> running = new HashMap<>();
-  private final Map<Integer, StatusRegistry> statusRegistries = new HashMap<>();
+  private final Map<Integer, NodeStatusRegistry> statusRegistries = new HashMap<>();
   private final List<String> echoRequests = new CopyOnWriteArrayList<>();
   private List<Double> echoes = List.of(1.5, -1.0);
   private final Set<String> unresponsivePods = new TreeSet<>();
@@ -252,7 +252,7 @@ class DiagnosticsServiceTest {
         .isEqualTo(400);
     var early =
         new DiagnosticsService(
-            new StatusRegistry(),
+            new NodeStatusRegistry(),
             (_, _, _) -> new CompletableFuture<>(),
             (_, _, _, _) -> List.of(),
             (_, _, _, _, _) -> PortTester.Result.NO_REPLY,
@@ -306,9 +306,9 @@ class DiagnosticsServiceTest {
 
   @Test
   void queriesOnlyEdgesWithReportedProblemsInLargeFabric() {
-    var large = new SmallFabric("127.87.0.0/16", HealthCollector.MAX_QUERIED_EDGES + 1);
-    var status = new StatusRegistry();
-    status.publish(new StatusRegistry.ViewAndPlan(large.view(), large.plan(0)));
+    var large = new SmallFabric("127.87.0.0/16", HealthInputsCollector.MAX_QUERIED_EDGES + 1);
+    var status = new NodeStatusRegistry();
+    status.publish(new NodeStatusRegistry.ViewAndPlan(large.view(), large.plan(0)));
     var queried = ConcurrentHashMap.<IpAddress>newKeySet();
     var connector =
         new DiagnosticsService(
@@ -324,8 +324,8 @@ class DiagnosticsServiceTest {
             Map::of);
     var fault = List.of(Problem.error("disk full"));
     var recorded =
-        HealthInputs.recorded(
-            List.of(HealthInputs.Node.of("node1", "node1", List.of("edge"))),
+        HealthModelInputs.recorded(
+            List.of(HealthModelInputs.Node.of("node1", "node1", List.of("edge"))),
             Map.of(
                 "node1",
                 NodeObservation.recorded(PathHealth.HEALTHY, List.of(), Map.of()),
@@ -343,7 +343,7 @@ class DiagnosticsServiceTest {
     assertThat(queried).containsExactly(large.address(2));
     var _ = connector.answer(new DiagnosticsRequest.Checks(2_000, null, "node1"));
     assertThat(queried).containsExactlyInAnyOrder(large.address(1), large.address(2));
-    assertThat(nodes).hasSize(HealthCollector.MAX_QUERIED_EDGES + 2);
+    assertThat(nodes).hasSize(HealthInputsCollector.MAX_QUERIED_EDGES + 2);
     assertThat(nodes)
         .filteredOn(NodeHealth::responded)
         .map(NodeHealth::node)
@@ -354,7 +354,7 @@ class DiagnosticsServiceTest {
   void reportsNodeWithDifferentRecordsAsOutdated() throws IOException {
     var other = new SmallFabric("127.0.86.0/24", 4);
     Objects.requireNonNull(statusRegistries.get(2))
-        .publish(new StatusRegistry.ViewAndPlan(other.view(), other.plan(2)));
+        .publish(new NodeStatusRegistry.ViewAndPlan(other.view(), other.plan(2)));
     var body = parse(cloud.answer("/v1/checks")).get("body");
     assertThat(body.at("/nodes/2/current").booleanValue()).isFalse();
   }
@@ -380,7 +380,7 @@ class DiagnosticsServiceTest {
   private void markApplied(int node) {
     var plan = decide(node);
     var statusRegistry = Objects.requireNonNull(statusRegistries.get(node));
-    statusRegistry.publish(new StatusRegistry.LastReconcileResult(plan, true));
+    statusRegistry.publish(new NodeStatusRegistry.LastReconcileResult(plan, true));
     var tunnels = new TreeMap<String, PeerHealth>();
     plan.peers()
         .values()
@@ -388,13 +388,13 @@ class DiagnosticsServiceTest {
             tunnels.put(
                 peer.name(),
                 new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN)));
-    statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
+    statusRegistry.publish(new NodeStatusRegistry.TunnelHealthByPeer(tunnels));
   }
 
-  private Plan decide(int node) {
+  private NodeNetworkPlan decide(int node) {
     var plan = fabric.plan(node);
     Objects.requireNonNull(statusRegistries.get(node))
-        .publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
+        .publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), plan));
     return plan;
   }
 
@@ -415,11 +415,11 @@ class DiagnosticsServiceTest {
   }
 
   private DiagnosticsService node(int node) {
-    var statusRegistry = new StatusRegistry();
+    var statusRegistry = new NodeStatusRegistry();
     statusRegistries.put(node, statusRegistry);
     var plan = fabric.plan(node);
-    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
-    statusRegistry.publish(new StatusRegistry.LastReconcileResult(plan, true));
+    statusRegistry.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), plan));
+    statusRegistry.publish(new NodeStatusRegistry.LastReconcileResult(plan, true));
     var diagnostics =
         new DiagnosticsService(
             statusRegistry,

@@ -19,11 +19,11 @@ import io.selvedge.json.Json;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.ExportedService;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.services.ServiceController;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.plan.service.ServiceFrontend;
@@ -44,8 +44,8 @@ class GlobalServiceDiagnosticsTest {
 
   private final GlobalServiceFixture set = new GlobalServiceFixture();
   private final MemoryServiceTable table = new MemoryServiceTable();
-  private final StatusRegistry status = new StatusRegistry();
-  private final List<NodeInput> published = new ArrayList<>();
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
+  private final List<NodeAgentInputEvent> published = new ArrayList<>();
   private final ServiceController controller =
       new ServiceController(
           new ServiceController.Dependencies(
@@ -131,7 +131,7 @@ class GlobalServiceDiagnosticsTest {
     assertThat(published)
         .singleElement()
         .isInstanceOfSatisfying(
-            NodeInput.LocalExportsChanged.class,
+            NodeAgentInputEvent.LocalExportsChanged.class,
             change -> {
               var expected = ExportedService.of(till(), List.of(pod(BEIJING, EDGE)));
               assertThat(change.parts().partNames()).containsExactly(TILL);
@@ -141,7 +141,7 @@ class GlobalServiceDiagnosticsTest {
 
   private void reconcile(int node) {
     controller.update(
-        new NodeEffect.UpdateServices(
+        new NodeAgentEffect.UpdateServices(
             set.services, set.view, set.snapshot(node).plan(), Map.of(), set.exports));
     controller.reconcile();
   }

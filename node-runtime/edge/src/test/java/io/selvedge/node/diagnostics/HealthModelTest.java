@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.ObservedFabric;
@@ -266,7 +266,7 @@ class HealthModelTest {
 
     var health =
         HealthModel.evaluate(
-            HealthInputs.recorded(fabric.inputs().nodes(), observations, Map.of()));
+            HealthModelInputs.recorded(fabric.inputs().nodes(), observations, Map.of()));
 
     assertThat(health.problems()).map(FabricProblem::code).containsExactly("fault", "relayed");
   }

@@ -4,18 +4,18 @@ package io.selvedge.node.diagnostics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.driver.ipsec.ActiveEspBackend;
 import io.selvedge.driver.ipsec.EspBackend;
-import io.selvedge.driver.ipsec.EspSelection;
 import io.selvedge.driver.nft.NftCounter;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the status that the node agent returns on its socket. */
 class NodeStatusBuilderTest {
-  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final NodeStatusRegistry statusRegistry = new NodeStatusRegistry();
   private final NodeStatusBuilder status =
       new NodeStatusBuilder(
           "node1",
@@ -23,13 +23,13 @@ class NodeStatusBuilderTest {
           new DriverOperationCounter(),
           () -> Duration.ZERO,
           () -> null,
-          () -> new EspSelection(EspBackend.AUTO, null),
+          () -> new ActiveEspBackend(EspBackend.AUTO, null),
           () -> Map.of("pair_dropped", new NftCounter(3, 180)));
 
   @Test
   void reportsFilterDropsOnlyAfterHostWasObserved() {
     assertThat(status.json()).contains("\"drops\":null");
-    statusRegistry.publish(new StatusRegistry.LastReconcileResult(null, false));
+    statusRegistry.publish(new NodeStatusRegistry.LastReconcileResult(null, false));
     assertThat(status.json()).contains("\"drops\":{\"pair\":3}");
   }
 }

@@ -12,10 +12,10 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
+import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
@@ -30,17 +30,17 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ServiceExposure;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.model.Subject;
 import io.selvedge.model.TransportProtocol;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.PolicyEnforcementState.Mode;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.policy.PodAttachment;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
@@ -347,8 +347,8 @@ class PodConnectionDiagnosticsTest {
   void checksApiServerAtItsRealAddressAndPort(String server) {
     var address = IpAddress.parse("172.31.0.10");
     fabric.setCloudNetwork(
-        new CloudNetwork(
-            CloudNetwork.Cni.SELVEDGE,
+        new CloudPodNetworkSettings(
+            CloudPodNetworkSettings.Cni.SELVEDGE,
             new TreeSet<>(),
             new TreeMap<>(),
             new TreeMap<>(Map.of(address, 6443))));
@@ -414,7 +414,7 @@ class PodConnectionDiagnosticsTest {
 
   @Test
   void reportsThatFlannelEnforcesNothing() {
-    useCloud(CloudNetwork.Cni.FLANNEL);
+    useCloud(CloudPodNetworkSettings.Cni.FLANNEL);
 
     assertThat(whyNot(0, "shop/batch shop/cloud-db:sql"))
         .contains(
@@ -432,7 +432,7 @@ class PodConnectionDiagnosticsTest {
 
   @Test
   void predictsDecisionOfCalicoOnlyFromKnownLabels() {
-    useCloud(CloudNetwork.Cni.CALICO);
+    useCloud(CloudPodNetworkSettings.Cni.CALICO);
 
     assertThat(whyNot(0, "shop/batch shop/cloud-db:sql"))
         .contains("ingress on node0: denied", "expected result: Calico, not Selvedge")
@@ -451,9 +451,10 @@ class PodConnectionDiagnosticsTest {
   }
 
   /** Selects the cloud's CNI plugin, and adds a database pod that only the intent lists. */
-  private void useCloud(CloudNetwork.Cni cni) {
+  private void useCloud(CloudPodNetworkSettings.Cni cni) {
     var cidrs = new TreeSet<>(List.of(Cidr.parse("10.244.0.0/24")));
-    fabric.setCloudNetwork(new CloudNetwork(cni, cidrs, new TreeMap<>(), new TreeMap<>()));
+    fabric.setCloudNetwork(
+        new CloudPodNetworkSettings(cni, cidrs, new TreeMap<>(), new TreeMap<>()));
     modes.put(0, Mode.NO_PODS);
     var db = pod("db", "10.244.0.7");
     var pod = new PodIdentity("shop", "cloud-db", "", db.labels(), db.ports(), db.addresses());
@@ -467,9 +468,9 @@ class PodConnectionDiagnosticsTest {
             new TreeMap<>(),
             new TreeSet<>(),
             null,
-            CloudNetwork.NONE,
+            CloudPodNetworkSettings.NONE,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false);
     intent =
         new Intent(
@@ -524,7 +525,7 @@ class PodConnectionDiagnosticsTest {
   void transfersSupportBundleInPartsDespiteLostRepliesAndOnlyToTheCloud() throws IOException {
     var zip = new byte[100_001];
     new Random(1).nextBytes(zip);
-    var status = new StatusRegistry();
+    var status = new NodeStatusRegistry();
     status.setSupportBundle(() -> zip);
     var edge = node(2, status);
     var queries = new AtomicInteger();
@@ -613,13 +614,13 @@ class PodConnectionDiagnosticsTest {
   }
 
   private DiagnosticsService node(int node) {
-    return node(node, new StatusRegistry());
+    return node(node, new NodeStatusRegistry());
   }
 
-  private DiagnosticsService node(int node, StatusRegistry status) {
-    status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(node)));
+  private DiagnosticsService node(int node, NodeStatusRegistry status) {
+    status.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(node)));
     status.publish(policyState(node));
-    status.publish(new StatusRegistry.ServiceRuleInputs(services, null, "", null));
+    status.publish(new NodeStatusRegistry.ServiceRuleInputs(services, null, "", null));
     status.setIntent(() -> node == 0 ? intent : null);
     return new DiagnosticsService(
         status,
@@ -640,7 +641,7 @@ class PodConnectionDiagnosticsTest {
   }
 
   private PolicyEnforcementState policyState(int node) {
-    var nodePods = new HashMap<Subject, NodePods>();
+    var nodePods = new HashMap<RecordSubjectId, NodePods>();
     PODS.forEach((index, pods) -> {
       var byId = new TreeMap<String, PodIdentity>();
       pods.forEach(pod -> byId.put(pod.id(), pod));
@@ -656,7 +657,7 @@ class PodConnectionDiagnosticsTest {
         new TrustedPolicies(snapshot, false, nodePods, Map.of()),
         PODS.getOrDefault(node, List.of()).stream()
             .map(pod ->
-                new PodAttachment(
+                new PodBridgeAttachment(
                     "veth-" + pod.name(), "shop", pod.name(), "", pod.addresses(), Bytes.EMPTY))
             .toList(),
         closedPorts,

@@ -14,14 +14,14 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteEdgeTunnels;
-import io.selvedge.model.Subject;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.RemoteClusterEdgePath;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.plan.service.GlobalServiceFixture;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestPayloads;
@@ -98,7 +98,7 @@ class RemoteClusterDiagnosticsTest {
     TranslatedCluster.of(SHANGHAI, "10.192.0.0/16", Map.of()).records(2).forEach(set::replace);
     var connector = Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR)));
 
-    var query = new PeerRequest.Path("10.192.1.7").line();
+    var query = new PeerDiagnosticsRequest.Path("10.192.1.7").line();
 
     assertThat(node(EDGE).answerRemote(connector.payload().fabricAddress(), query))
         .contains("\"admission\"", "\"path\"", "\"translation\"");
@@ -106,14 +106,14 @@ class RemoteClusterDiagnosticsTest {
 
   @Test
   void showsWhetherTwoEdgesUseADirectTunnel() throws IOException {
-    var remote = new Subject("shanghai", "edge1");
-    var relayed = new RemoteEdgePath(remote, null, "the connectors translate");
+    var remote = new RecordSubjectId("shanghai", "edge1");
+    var relayed = new RemoteClusterEdgePath(remote, null, "the connectors translate");
     paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(relayed)));
     assertThat(Json.write(explain("edge1", "shanghai.edge1")))
         .contains("the edges use no direct tunnel: the connectors translate");
 
     var endpoint = new IkeEndpoint(IpAddress.parse("203.0.113.1"), 4500);
-    var direct = new RemoteEdgePath(remote, endpoint, "it is public");
+    var direct = new RemoteClusterEdgePath(remote, endpoint, "it is public");
     route("shanghai", RemoteClusterRoutes.State.DOWN);
     paths.computeIfPresent("shanghai", (_, path) -> path.withEdges(List.of(direct)));
     assertThat(Json.write(explain("edge1", "10.101.1.7")))
@@ -243,11 +243,11 @@ class RemoteClusterDiagnosticsTest {
     return "%s: %s; %s".formatted(EnumNames.kebab(link.link()), link.message(), link.fix());
   }
 
-  private ExplainReply explain(String from, String to) throws IOException {
+  private ConnectivityExplanationReply explain(String from, String to) throws IOException {
     var body =
         node(CONNECTOR)
             .answer(new DiagnosticsRequest.Explain(from, to, null))
-            .reply(ExplainReply.class);
+            .reply(ConnectivityExplanationReply.class);
     assertThat(JsonSchemas.violations("explain.schema.json", Json.write(body))).isEmpty();
     return body;
   }
@@ -261,9 +261,9 @@ class RemoteClusterDiagnosticsTest {
   }
 
   private DiagnosticsService node(int node) {
-    var status = new StatusRegistry();
-    status.publish(new StatusRegistry.ViewAndPlan(set.view, set.snapshot(node).plan()));
-    status.publish(new StatusRegistry.RemoteClusterPaths(new TreeMap<>(paths)));
+    var status = new NodeStatusRegistry();
+    status.publish(new NodeStatusRegistry.ViewAndPlan(set.view, set.snapshot(node).plan()));
+    status.publish(new NodeStatusRegistry.RemoteClusterPaths(new TreeMap<>(paths)));
     var connector =
         Objects.requireNonNull(set.view.grant(BEIJING.subject(CONNECTOR)))
             .payload()

@@ -16,22 +16,22 @@ class RequestParsingTest {
   void peerRequestsAreTransmittedAsUris() {
     Map.of(
             "/v1/path?to=beijing%2Fa",
-            new PeerRequest.Path("beijing/a"),
+            new PeerDiagnosticsRequest.Path("beijing/a"),
             "/v1/check?revision=5e1f",
-            new PeerRequest.Check("5e1f"),
+            new PeerDiagnosticsRequest.Check("5e1f"),
             "/v1/flightrecord",
-            new PeerRequest.FlightRecord(),
+            new PeerDiagnosticsRequest.FlightRecord(),
             "/v1/endpoints?service=shop%2Ftill",
-            new PeerRequest.Endpoints("shop/till"),
+            new PeerDiagnosticsRequest.Endpoints("shop/till"),
             "/v1/lookup?name=till&type=A",
-            new PeerRequest.Lookup("till", "A"),
+            new PeerDiagnosticsRequest.Lookup("till", "A"),
             "/v1/echo?count=3&to=10.0.0.1",
-            new PeerRequest.Echo(IpAddress.parse("10.0.0.1"), 3),
+            new PeerDiagnosticsRequest.Echo(IpAddress.parse("10.0.0.1"), 3),
             "/v1/connect?port=80&tcp=true&to=10.0.0.2",
-            new PeerRequest.Connect(IpAddress.parse("10.0.0.2"), true, 80))
+            new PeerDiagnosticsRequest.Connect(IpAddress.parse("10.0.0.2"), true, 80))
         .forEach((line, request) -> {
           assertThat(request.line()).isEqualTo(line);
-          assertThat(PeerRequest.parse(line)).isEqualTo(request);
+          assertThat(PeerDiagnosticsRequest.parse(line)).isEqualTo(request);
         });
   }
 
@@ -47,7 +47,7 @@ class RequestParsingTest {
             "/v1/echo?to=10.0.0.1&count=0",
             "/v1/echo?to=10.0.0.1&count=100",
             "/v1/checks")) {
-      assertThat(PeerRequest.parse(line)).as(line).isNull();
+      assertThat(PeerDiagnosticsRequest.parse(line)).as(line).isNull();
     }
   }
 

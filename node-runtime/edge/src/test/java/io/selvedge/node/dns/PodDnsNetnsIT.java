@@ -9,7 +9,7 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.FirewallDropLog.BlockedTraffic;
@@ -20,9 +20,9 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -53,8 +53,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PodDnsNetnsIT {
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final PodDnsAddresses PATH =
-      new PodDnsAddresses(
+  private static final NodeDnsServerAddresses PATH =
+      new NodeDnsServerAddresses(
           List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd44::/64")),
           List.of(IpAddress.parse("169.254.25.10"), IpAddress.parse("fd00::25:10")),
           List.of(IpAddress.parse("10.96.0.10"), IpAddress.parse("fd96::a")));
@@ -96,10 +96,14 @@ class PodDnsNetnsIT {
     var fabric = new SmallFabric("127.0.87.0/24", 1);
     var facts =
         new ServiceDnsSnapshot(
-            TrustedServices.NONE, fabric.view(), fabric.plan(1), Map.of(), TrustedExports.NONE);
+            TrustedServices.NONE,
+            fabric.view(),
+            fabric.plan(1),
+            Map.of(),
+            TrustedServiceExports.NONE);
     // The server accepts queries from the addresses in its zone settings.
     var admitted = Stream.concat(PATH.servers().stream(), probes.stream()).toList();
-    var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, admitted);
+    var zones = new DnsZoneSettings(DomainName.parse("cluster.local"), 30, admitted);
     var settings =
         new DnsServer.Settings(
             new ResolverSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
@@ -151,7 +155,7 @@ class PodDnsNetnsIT {
       assertThat(node.exec("dig +short TXT dns-version.cluster.local " + server)).contains("1.1.0");
     }
 
-    table.apply(PodDnsAddresses.NONE, false);
+    table.apply(NodeDnsServerAddresses.NONE, false);
     assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNotNull();
   }
 
@@ -222,7 +226,7 @@ iptables-legacy -P INPUT DROP                                                   
       Thread.ofVirtual().start(() -> echo(socket));
 
       assertThat(probe.firstFailure(PATH, QUERY_TIMEOUT, true)).isNull();
-      var own = new PodDnsAddresses(PATH.pods(), List.of(cache), List.of());
+      var own = new NodeDnsServerAddresses(PATH.pods(), List.of(cache), List.of());
       assertThat(probe.firstFailure(own, QUERY_TIMEOUT, true))
           .extracting(PodDnsProbe.Failure::foreign)
           .isEqualTo(true);

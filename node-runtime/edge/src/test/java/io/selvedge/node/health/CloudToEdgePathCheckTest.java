@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.memory.MemoryPinger;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
 import io.selvedge.plan.IncrementalPlanner;
-import io.selvedge.plan.Plan;
-import io.selvedge.replication.trust.View;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Set;
@@ -23,16 +23,16 @@ import org.junit.jupiter.api.Test;
 /** Tests a cloud agent's verdict for each combination of responding addresses. */
 class CloudToEdgePathCheckTest {
 
-  private final View view = FlannelFabric.view(2);
-  private final Plan planned =
+  private final TrustedFabricView view = FlannelFabric.view(2);
+  private final NodeNetworkPlan planned =
       new IncrementalPlanner(Fabrics.subject(1), FlannelFabric.DEFAULTS).next(view);
-  private final Plan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
+  private final NodeNetworkPlan routed = FlannelFabric.HOST.withEdgeRoutes(planned, Set.of());
   private final String runningEdge = Fabrics.fabricAddress(3).toString();
 
   /** Runs the check on a network in which the given addresses respond. */
-  private @Nullable Problem check(Plan plan, String responding) throws IOException {
-    var status = new StatusRegistry();
-    status.publish(new StatusRegistry.ViewAndPlan(view, plan));
+  private @Nullable Problem check(NodeNetworkPlan plan, String responding) throws IOException {
+    var status = new NodeStatusRegistry();
+    status.publish(new NodeStatusRegistry.ViewAndPlan(view, plan));
     var pinger = new MemoryPinger();
     Stream.of(responding.split(" ", -1))
         .filter(each -> !each.isEmpty())
@@ -58,8 +58,8 @@ class CloudToEdgePathCheckTest {
 
   @Test
   void repeatsProbesQuicklyOnlyForAWhile() throws IOException {
-    var status = new StatusRegistry();
-    status.publish(new StatusRegistry.ViewAndPlan(view, routed));
+    var status = new NodeStatusRegistry();
+    status.publish(new NodeStatusRegistry.ViewAndPlan(view, routed));
     var check = new CloudToEdgePathCheck(new MemoryPinger(), status, () -> 0);
     var intervals = new ArrayList<Long>();
     for (int i = 0; i < 4; i++) {

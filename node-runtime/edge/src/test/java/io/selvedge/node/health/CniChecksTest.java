@@ -10,10 +10,10 @@ import io.selvedge.driver.pods.HostLocalIpamLeases;
 import io.selvedge.driver.testing.FakeGrpcServer;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the detection of the CNI directories, and the checks of what a new pod needs. */
 class CniChecksTest {
-  private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
+  private final NodeNetworkPlan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
   private final FakeGrpcServer runtime = new FakeGrpcServer();
   @TempDir private Path root = Path.of("");
 
@@ -140,10 +140,10 @@ class CniChecksTest {
     for (int i = 0; i < used; i++) {
       Files.writeString(directory.resolve(cidr.address(2 + i).toString()), "s" + i);
     }
-    var status = new StatusRegistry();
+    var status = new NodeStatusRegistry();
     var leases = new HostLocalIpamLeases(directory, List.of(), root.resolve("results"));
 
-    var problem = new PodAddressCheck(directory, leases, status).run(plan);
+    var problem = new PodIpLeakCheck(directory, leases, status).run(plan);
     assertThat(problem != null && problem.isError()).isEqualTo(used == 252);
     assertThat(problem != null && !problem.isError()).isEqualTo(warns);
     assertThat(status.podAddresses()).isEqualTo(Map.of("used", (long) used, "free", 252L - used));

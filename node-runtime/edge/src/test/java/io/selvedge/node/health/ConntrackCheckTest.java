@@ -6,14 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.ip.ConntrackUsage;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ConntrackCheckTest {
-  private final Plan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
+  private final NodeNetworkPlan plan = new SmallFabric("127.0.81.0/24", 2).plan(1);
   private @Nullable ConntrackUsage table;
   private final ConntrackCheck check = new ConntrackCheck(false, () -> table);
 

@@ -8,7 +8,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.FlannelFabric;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class HostCheckRunnerTest {
 
   private final ActiveProblems problems = new ActiveProblems();
-  private final Plan plan = Fabrics.plan(1, FlannelFabric.view(1));
+  private final NodeNetworkPlan plan = Fabrics.plan(1, FlannelFabric.view(1));
   private long now = 1_000_000;
   private int input;
   private int runs;
@@ -29,12 +29,12 @@ class HostCheckRunnerTest {
           "part",
           new HostCheck() {
             @Override
-            public Object inputs(Plan current) {
+            public Object inputs(NodeNetworkPlan current) {
               return input;
             }
 
             @Override
-            public @Nullable Problem run(Plan current) throws IOException {
+            public @Nullable Problem run(NodeNetworkPlan current) throws IOException {
               runs++;
               if (failing) {
                 throw new IOException("timed out");

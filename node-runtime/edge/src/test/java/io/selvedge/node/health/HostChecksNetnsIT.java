@@ -19,10 +19,10 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.health.HostRoutesCheck.TestFlow;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.Plan;
-import io.selvedge.testkit.FirewallHost;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.testkit.FirewallTestHost;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("kernel")
 class HostChecksNetnsIT {
 
-  private static final Plan PLAN = new SmallFabric("100.71.0.0/16", 2).plan(1);
+  private static final NodeNetworkPlan PLAN = new SmallFabric("100.71.0.0/16", 2).plan(1);
   private static final IpAddress PROBE = IpAddress.parse("10.244.1.254");
 
   private static final IpAddress OWN = IpAddress.parse("100.71.0.2");
@@ -58,7 +58,7 @@ class HostChecksNetnsIT {
   private final AtomicLong changes = new AtomicLong();
   private final List<Process> processes = new ArrayList<>();
 
-  private final StatusRegistry status = new StatusRegistry();
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
   private final FirewallDropLog drops = new FirewallDropLog(() -> {});
   private final List<TestFlow> extraFlows = new ArrayList<>();
   private @TempDir Path directory;
@@ -187,7 +187,7 @@ nftables table inet fw  | for h in input forward; do nft "add table inet fw; add
   void oneCommandRepairsFirewallAndAdmitsNoOutsider(String name, String enable) throws Exception {
     startGossip();
     router.exec("ip route add 10.244.1.0/24 via 192.168.50.11");
-    try (var host = new FirewallHost(node.path());
+    try (var host = new FirewallTestHost(node.path());
         var _ = listen(router, 7);
         var _ = listen(pod, 7);
         var _ = listen(node, 7);

@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.health.UnreachablePeer.Kind;
 import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.plan.PeerPlan;
-import io.selvedge.plan.PlanReason;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PlanEntryExplanation;
 import io.selvedge.plan.TunnelFallbackOptions;
 import java.util.List;
 import java.util.Map;
@@ -36,16 +36,16 @@ class PeerFaultDiagnosisCacheTest {
   private static UnreachablePeer unreachable(String peer, Kind kind, boolean wasUp) {
     var address = IpAddress.parse("100.71.0.9");
     var plan =
-        new PeerPlan(
-            Subject.parse("site/" + peer),
+        new PeerTunnelPlan(
+            RecordSubjectId.parse("site/" + peer),
             peer,
-            PeerPlan.PeeringReason.COMMUNITY,
+            PeerTunnelPlan.PeeringReason.COMMUNITY,
             address,
             List.of(),
-            PeerPlan.PathType.RELAY,
+            PeerTunnelPlan.PathType.RELAY,
             null,
             List.of(),
-            new PlanReason("a test", List.of()),
+            new PlanEntryExplanation("a test", List.of()),
             TunnelFallbackOptions.Relayed.NONE);
     return new UnreachablePeer(
         plan,

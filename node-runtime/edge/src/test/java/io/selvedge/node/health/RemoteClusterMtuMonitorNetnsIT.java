@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.plan.Plan;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.RemoteClusterPathPlan;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestConnectors;
@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class RemoteClusterMtuMonitorNetnsIT {
-  private final Plan plan = new TestConnectors(false).plan(TestCluster.SHANGHAI, 0);
+  private final NodeNetworkPlan plan = new TestConnectors(false).plan(TestCluster.SHANGHAI, 0);
   private final RemoteClusterPathPlan.Tunnel tunnel =
       Objects.requireNonNull(plan.clusterPaths().clusters().get("suzhou")).tunnels().getFirst();
-  private final StatusRegistry status = new StatusRegistry();
-  private final List<NodeInput> inputs = new ArrayList<>();
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
+  private final List<NodeAgentInputEvent> inputs = new ArrayList<>();
 
   @Test
   void findsSmallMtuAndRemovesTheLimitOnNewPath() throws InterruptedException {
@@ -57,8 +57,8 @@ class RemoteClusterMtuMonitorNetnsIT {
 
       assertThat(inputs)
           .containsExactly(
-              new NodeInput.PathMtuMeasured(tunnel.address(), 1_320),
-              new NodeInput.PathMtuMeasured(tunnel.address(), 0));
+              new NodeAgentInputEvent.PathMtuMeasured(tunnel.address(), 1_320),
+              new NodeAgentInputEvent.PathMtuMeasured(tunnel.address(), 0));
     }
   }
 
@@ -72,7 +72,8 @@ class RemoteClusterMtuMonitorNetnsIT {
             null,
             List.of(new RemoteClusterPath.Tunnel(tunnel.connector(), endpoint, true, false)),
             List.of());
-    status.publish(new StatusRegistry.RemoteClusterPaths(new TreeMap<>(Map.of("suzhou", path))));
+    status.publish(
+        new NodeStatusRegistry.RemoteClusterPaths(new TreeMap<>(Map.of("suzhou", path))));
     assertThat(monitor.isDue(plan)).isTrue();
     var results = new LinkedBlockingQueue<Runnable>();
     var tasks = new DiagnosisQueue(results::add, () -> false, () -> 0);

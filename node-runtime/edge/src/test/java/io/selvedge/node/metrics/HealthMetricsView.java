@@ -5,7 +5,7 @@ package io.selvedge.node.metrics;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ public final class HealthMetricsView {
   private HealthMetricsView() {}
 
   public static List<String> series(FabricHealth health, String metric) {
-    var status = new StatusRegistry();
+    var status = new NodeStatusRegistry();
     status.publish(health.summary());
     var metrics =
         new NodeMetrics(

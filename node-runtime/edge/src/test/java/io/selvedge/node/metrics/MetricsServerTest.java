@@ -7,14 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Problem;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
-import io.selvedge.socket.LineServer;
+import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -33,17 +33,17 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the HTTP responses of the metrics, readiness and liveness endpoints. */
 class MetricsServerTest {
-  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final NodeStatusRegistry statusRegistry = new NodeStatusRegistry();
   private final SortedMap<String, Duration> hung = new TreeMap<>();
   private final AtomicInteger collections = new AtomicInteger();
   private final MetricsServer metricsServer =
       new MetricsServer(statusRegistry, () -> hung, this::metrics);
   private final HttpClient client = HttpClient.newHttpClient();
-  private LineServer server;
+  private LineProtocolServer server;
 
   @BeforeEach
   void open() throws IOException {
-    server = LineServer.open(0, LineServer.Handler.of(metricsServer::answer));
+    server = LineProtocolServer.open(0, LineProtocolServer.Handler.of(metricsServer::answer));
   }
 
   @AfterEach
@@ -71,7 +71,8 @@ class MetricsServerTest {
     assertThat(get("/readyz").statusCode()).isEqualTo(503);
     assertThat(get("/readyz").body()).startsWith("unknown\n").contains("no plan has been applied");
     statusRegistry.publish(
-        new StatusRegistry.LastReconcileResult(new SmallFabric("127.0.87.0/24", 1).plan(1), true));
+        new NodeStatusRegistry.LastReconcileResult(
+            new SmallFabric("127.0.87.0/24", 1).plan(1), true));
     setTunnelHealth(new PeerHealth("edge2", PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN));
     assertThat(get("/readyz").body()).isEqualTo("healthy\n");
     assertThat(get("/readyz").statusCode()).isEqualTo(200);
@@ -112,7 +113,7 @@ class MetricsServerTest {
 
   private void setTunnelHealth(PeerHealth health) {
     statusRegistry.publish(
-        new StatusRegistry.TunnelHealthByPeer(new TreeMap<>(Map.of(health.peer(), health))));
+        new NodeStatusRegistry.TunnelHealthByPeer(new TreeMap<>(Map.of(health.peer(), health))));
   }
 
   private NodeMetrics metrics() {

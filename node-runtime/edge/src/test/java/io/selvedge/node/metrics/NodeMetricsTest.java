@@ -10,7 +10,7 @@ import io.selvedge.dns.resolve.ResolverSettings;
 import io.selvedge.dns.resolve.UpstreamServers;
 import io.selvedge.dns.server.DnsServer;
 import io.selvedge.dns.server.ResolvConfReader;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.DroppedTrafficPrefixes;
 import io.selvedge.driver.nft.NftCounter;
@@ -18,17 +18,17 @@ import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.status.DnsServerState;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.HeapUsage;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry.GossipStats;
 import io.selvedge.node.status.PolicyEnforcementState;
 import io.selvedge.node.status.QueueStats;
-import io.selvedge.node.status.StaleIntentReasons;
-import io.selvedge.node.status.StatusRegistry;
-import io.selvedge.node.status.StatusRegistry.GossipStats;
+import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.node.status.UplinkInterfaceState;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.node.testing.SmallFabric;
@@ -41,11 +41,11 @@ import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.policy.TrustedPolicies;
-import io.selvedge.replication.service.TrustedExports;
+import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.report.Outbox;
+import io.selvedge.report.AuditReportOutbox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ class NodeMetricsTest {
   private static final Instant ISSUED = Instant.parse("2026-11-22T12:00:00Z");
 
   @TempDir private Path enrollmentDir = Path.of("");
-  private final StatusRegistry statusRegistry = new StatusRegistry();
+  private final NodeStatusRegistry statusRegistry = new NodeStatusRegistry();
   private final DriverOperationCounter ledger = new DriverOperationCounter();
   private final ProbeCounts probes = new ProbeCounts();
 
@@ -127,7 +127,7 @@ class NodeMetricsTest {
   @Test
   void exportsCapacityOfConnector() throws IOException {
     var fabric = new SmallFabric("127.0.86.0/24", 3);
-    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(0)));
+    statusRegistry.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(0)));
 
     var family = scrape(new FakeDrops()).family(Metric.CAPACITY_USED_RATIO);
 
@@ -211,7 +211,7 @@ class NodeMetricsTest {
             .summary());
     statusRegistry.publish(new HeapUsage(40 << 20, 160 << 20));
     statusRegistry.setPodAddresses(2, 250);
-    statusRegistry.setIntentSource(() -> Optional.of(new StaleIntentReasons(2, false)));
+    statusRegistry.setIntentSource(() -> Optional.of(new StaleDesiredStateReasons(2, false)));
     var snapshot =
         new TrustedPolicies.Snapshot(
             true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of());
@@ -250,8 +250,12 @@ class NodeMetricsTest {
     var fabric = new SmallFabric("127.0.87.0/24", 1);
     var facts =
         new ServiceDnsSnapshot(
-            TrustedServices.NONE, fabric.view(), fabric.plan(1), Map.of(), TrustedExports.NONE);
-    var zones = new ZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
+            TrustedServices.NONE,
+            fabric.view(),
+            fabric.plan(1),
+            Map.of(),
+            TrustedServiceExports.NONE);
+    var zones = new DnsZoneSettings(DomainName.parse("cluster.local"), 30, List.of());
     var settings =
         new DnsServer.Settings(
             new ResolverSettings(zones, Map.of(), Duration.ZERO, false, 0, 0),
@@ -272,20 +276,21 @@ class NodeMetricsTest {
                   false),
               () -> null));
     }
-    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
-    statusRegistry.publish(new StatusRegistry.LastReconcileResult(fabric.plan(1), true));
-    statusRegistry.publish(new StatusRegistry.PeerPaths(paths, false));
-    statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(healths));
+    statusRegistry.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
+    statusRegistry.publish(new NodeStatusRegistry.LastReconcileResult(fabric.plan(1), true));
+    statusRegistry.publish(new NodeStatusRegistry.PeerPaths(paths, false));
+    statusRegistry.publish(new NodeStatusRegistry.TunnelHealthByPeer(healths));
     statusRegistry.publish(
-        new StatusRegistry.ReplicationStatus(
+        new NodeStatusRegistry.ReplicationStatus(
             null,
             new TreeMap<>(),
             true,
             true,
-            new TreeMap<>(Map.of(RejectionReason.BAD_SIGNATURE, 7L)),
+            new TreeMap<>(Map.of(GossipRejectionReason.BAD_SIGNATURE, 7L)),
             new GossipStats(1, 2, 3, 4, 5, 6)));
     statusRegistry.publish(
-        new StatusRegistry.OutboxStatus(new Outbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
+        new NodeStatusRegistry.OutboxStatus(
+            new AuditReportOutbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
     statusRegistry.registerQueue("gossip", () -> new QueueStats(0, 5));
     statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
     statusRegistry.changeLatencies().planned(0);

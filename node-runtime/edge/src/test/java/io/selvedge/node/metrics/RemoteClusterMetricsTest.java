@@ -10,13 +10,13 @@ import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RemoteClusterRoutes;
-import io.selvedge.model.Subject;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.paths.RemoteClusterEdgePath;
 import io.selvedge.paths.RemoteClusterPath;
-import io.selvedge.paths.RemoteEdgePath;
 import io.selvedge.plan.service.GlobalServiceFixture;
-import io.selvedge.replication.gossip.RejectionReason;
+import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestPayloads;
 import java.io.IOException;
@@ -50,24 +50,25 @@ class RemoteClusterMetricsTest {
             9));
     set.exports = set.exports.with("beijing", "cloud1", set.exports.of("shanghai", "cloud1"));
     var inputs = set.snapshot(CONNECTOR);
-    var status = new StatusRegistry();
-    status.publish(new StatusRegistry.ViewAndPlan(set.view, inputs.plan()));
-    status.publish(new StatusRegistry.ServiceRuleInputs(set.services, null, "", inputs));
+    var status = new NodeStatusRegistry();
+    status.publish(new NodeStatusRegistry.ViewAndPlan(set.view, inputs.plan()));
+    status.publish(new NodeStatusRegistry.ServiceRuleInputs(set.services, null, "", inputs));
     status.publish(
-        new StatusRegistry.RemoteClusterPaths(
+        new NodeStatusRegistry.RemoteClusterPaths(
             new TreeMap<>(
                 Map.of(
                     "shanghai",
                     path("shanghai", RemoteClusterRoutes.State.RELAYED)
                         .withEdges(
                             List.of(
-                                new RemoteEdgePath(new Subject("shanghai", "edge1"), null, ""))),
+                                new RemoteClusterEdgePath(
+                                    new RecordSubjectId("shanghai", "edge1"), null, ""))),
                     "suzhou",
                     path("suzhou", RemoteClusterRoutes.State.DOWN)))));
     status.publish(
-        new StatusRegistry.RemoteClusterRejections(
+        new NodeStatusRegistry.RemoteClusterRejections(
             new TreeMap<>(
-                Map.of("suzhou", new TreeMap<>(Map.of(RejectionReason.BAD_SIGNATURE, 3L))))));
+                Map.of("suzhou", new TreeMap<>(Map.of(GossipRejectionReason.BAD_SIGNATURE, 3L))))));
     var text = new PrometheusWriter();
 
     RemoteClusterMetrics.write(text, status, Instant.ofEpochSecond(1_090));

@@ -8,12 +8,12 @@ import static io.selvedge.testing.TestCluster.SUZHOU;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.ipsec.CharonIpsec;
+import io.selvedge.driver.ip.TunnelRouteDriver;
+import io.selvedge.driver.ipsec.CharonIpsecBackend;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
@@ -23,19 +23,19 @@ import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.State;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.TunnelFlightRecorder;
 import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.testing.TestCluster;
 import io.selvedge.testing.TestConnectors;
 import java.io.IOException;
@@ -74,8 +74,8 @@ class ClusterTunnelsNetnsIT {
     final Queue<BooleanSupplier> mailbox = new ConcurrentLinkedQueue<>();
     final DriverOperationCounter ledger = new DriverOperationCounter();
     final CharonSupervisor charon;
-    final CharonIpsec ipsec;
-    PathController paths;
+    final CharonIpsecBackend ipsec;
+    TunnelPathController paths;
     long tickedAt;
 
     Connector(TestCluster cluster) {
@@ -93,7 +93,7 @@ class ClusterTunnelsNetnsIT {
               List.of("ip", "netns", "exec", host.name()));
       charon = new CharonSupervisor(settings, EspBackend.AUTO);
       ipsec =
-          new CharonIpsec(
+          new CharonIpsecBackend(
               charon,
               List.of(
                   new LocalIkeKeyPair(keys.ikeKey(), Bytes.of(keys.privateKey().getEncoded()))));
@@ -101,17 +101,18 @@ class ClusterTunnelsNetnsIT {
       connectors.add(this);
     }
 
-    PathController newController() {
-      return new PathController(
-          new PathController.Dependencies(
+    TunnelPathController newController() {
+      return new TunnelPathController(
+          new TunnelPathController.Dependencies(
               ipsec,
               null,
               null,
-              new PathRouteDriver(commands),
+              new TunnelRouteDriver(commands),
               ledger,
-              new FlightRecorder(MonotonicClock::nowMillis),
+              new TunnelFlightRecorder(MonotonicClock::nowMillis),
               input -> {
-                if (input instanceof NodeInput.LocalRecordChanged(RemoteClusterRoutes routes)) {
+                if (input
+                    instanceof NodeAgentInputEvent.LocalRecordChanged(RemoteClusterRoutes routes)) {
                   set.setReport(cluster, 0, routes);
                 }
               },
@@ -128,7 +129,7 @@ class ClusterTunnelsNetnsIT {
           mailbox::add);
     }
 
-    PathController.ProberFactory probers(Purpose purpose) {
+    TunnelPathController.ProberFactory probers(Purpose purpose) {
       return (source, tos, listener) ->
           new IcmpProber(
               new SocketPinger(commands),
@@ -143,7 +144,9 @@ class ClusterTunnelsNetnsIT {
       var plan = set.plan(cluster, 0);
       charon.ensureRunning();
       var forwarders = Fabrics.DEFAULTS.forwardingDevices();
-      apply(new IpDriver(commands, HostNetworkSettings.sysctls(), forwarders, probe), plan.ip());
+      apply(
+          new IpCommandDriver(commands, HostNetworkSettings.sysctls(), forwarders, probe),
+          plan.ip());
       apply(new NftDriver(commands), plan.filter());
       apply(ipsec, plan.relay());
       paths.setPlan(plan);
@@ -189,8 +192,9 @@ class ClusterTunnelsNetnsIT {
     }
   }
 
-  private static <R extends HostResource> void apply(
-      Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
+  private static <R extends HostNetworkResource> void apply(
+      HostConfigDriver<R> driver, SortedMap<String, PlannedHostResource<R>> desired)
+      throws IOException {
     driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
   }
 
@@ -250,13 +254,13 @@ class ClusterTunnelsNetnsIT {
 
     // Neither a new address in the profile nor a restart changes the tunnel or a route.
     var sas = shanghai.saIds(suzhou);
-    var routes = new PathRouteDriver(shanghai.commands).observe();
+    var routes = new TunnelRouteDriver(shanghai.commands).observe();
     set.setAddresses(SUZHOU, "198.51.100.99");
     shanghai.paths.close();
     shanghai.paths = shanghai.newController();
     shanghai.applyPlan();
     shanghai.paths.reconcile();
-    assertThat(new PathRouteDriver(shanghai.commands).observe()).isEqualTo(routes);
+    assertThat(new TunnelRouteDriver(shanghai.commands).observe()).isEqualTo(routes);
     long until = MonotonicClock.nowMillis() + 3_000;
     runUntil("three seconds", () -> MonotonicClock.nowMillis() > until);
     assertThat(shanghai.saIds(suzhou)).isEqualTo(sas);

@@ -5,12 +5,12 @@ package io.selvedge.node.paths;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.Driver;
+import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.icmp.SocketPinger;
-import io.selvedge.driver.ip.IpDriver;
-import io.selvedge.driver.ip.PathRouteDriver;
+import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
-import io.selvedge.driver.ipsec.CharonIpsec;
+import io.selvedge.driver.ip.TunnelRouteDriver;
+import io.selvedge.driver.ipsec.CharonIpsecBackend;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
 import io.selvedge.driver.ipsec.EspBackend;
@@ -22,18 +22,18 @@ import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.node.paths.IcmpProber.Purpose;
 import io.selvedge.node.status.DriverOperationCounter;
-import io.selvedge.node.status.FlightRecorder;
 import io.selvedge.node.status.MonotonicClock;
+import io.selvedge.node.status.TunnelFlightRecorder;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.HostResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.testing.TestPayloads;
 import java.io.IOException;
@@ -78,9 +78,9 @@ class NatPortChangeNetnsIT {
     final CommandRunner commands = host.commands();
     final IkeKeys keys = IkeKeys.generate(new SecureRandom());
     final Queue<BooleanSupplier> mailbox = new ConcurrentLinkedQueue<>();
-    final CharonIpsec relay;
-    final @Nullable CharonIpsec direct;
-    final PathController paths;
+    final CharonIpsecBackend relay;
+    final @Nullable CharonIpsecBackend direct;
+    final TunnelPathController paths;
     long tickedAt;
 
     Node(int number) throws IOException {
@@ -100,19 +100,19 @@ class NatPortChangeNetnsIT {
                   : CharonSettings.relay(data, binary));
       direct = number == 0 ? null : start(CharonSettings.direct(data, binary));
       var rate = new ProbeRateController(MonotonicClock::nowMillis);
-      PathController.ProberFactory probers =
+      TunnelPathController.ProberFactory probers =
           (source, tos, listener) ->
               new IcmpProber(new SocketPinger(commands), source, tos, Purpose.PATH, listener, rate);
       paths =
           own(
-              new PathController(
-                  new PathController.Dependencies(
+              new TunnelPathController(
+                  new TunnelPathController.Dependencies(
                       relay,
                       direct,
                       null,
-                      new PathRouteDriver(commands),
+                      new TunnelRouteDriver(commands),
                       new DriverOperationCounter(),
-                      new FlightRecorder(MonotonicClock::nowMillis),
+                      new TunnelFlightRecorder(MonotonicClock::nowMillis),
                       _ -> {},
                       probers,
                       probers,
@@ -126,7 +126,7 @@ class NatPortChangeNetnsIT {
       nodes.add(this);
     }
 
-    CharonIpsec start(CharonSettings like) throws IOException {
+    CharonIpsecBackend start(CharonSettings like) throws IOException {
       var settings =
           new CharonSettings(
               like.directory(),
@@ -141,7 +141,7 @@ class NatPortChangeNetnsIT {
       resources.add(charon::stop);
       charon.ensureRunning();
       return own(
-          new CharonIpsec(
+          new CharonIpsecBackend(
               charon,
               List.of(
                   new LocalIkeKeyPair(keys.ikeKey(), Bytes.of(keys.privateKey().getEncoded())))));
@@ -174,11 +174,11 @@ class NatPortChangeNetnsIT {
               .formatted(number, port, forwarded));
     }
 
-    void apply(Plan plan) throws IOException {
+    void apply(NodeNetworkPlan plan) throws IOException {
       var probe = new ProbePodNamespace(commands, host.name() + "-probe");
       resources.add(probe::remove);
       apply(
-          new IpDriver(
+          new IpCommandDriver(
               commands, HostNetworkSettings.sysctls(), Fabrics.DEFAULTS.forwardingDevices(), probe),
           plan.ip());
       apply(new NftDriver(commands), plan.filter());
@@ -189,8 +189,9 @@ class NatPortChangeNetnsIT {
       paths.setPlan(plan);
     }
 
-    private static <R extends HostResource> void apply(
-        Driver<R> driver, SortedMap<String, PlannedResource<R>> desired) throws IOException {
+    private static <R extends HostNetworkResource> void apply(
+        HostConfigDriver<R> driver, SortedMap<String, PlannedHostResource<R>> desired)
+        throws IOException {
       driver.apply(HostResourceDiff.between(driver.observe(desired), desired));
     }
 
@@ -274,7 +275,7 @@ class NatPortChangeNetnsIT {
   }
 
   /** Makes a daemon send two IKE requests. An initiator follows only the second to a new port. */
-  private void rekey(CharonIpsec daemon, Node from, Node to) throws Exception {
+  private void rekey(CharonIpsecBackend daemon, Node from, Node to) throws Exception {
     long child = daemon.listSas().getFirst().newestChildId();
     daemon.rekey(child);
     long until = MonotonicClock.nowMillis() + 2_000;

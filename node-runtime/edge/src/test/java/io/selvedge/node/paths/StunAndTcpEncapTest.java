@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
-import io.selvedge.socket.Sockets;
+import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -119,7 +119,7 @@ class StunAndTcpEncapTest {
       assertThatThrownBy(sockets.getLast().getInputStream()::read)
           .isInstanceOf(SocketTimeoutException.class);
     } finally {
-      sockets.forEach(Sockets::closeQuietly);
+      sockets.forEach(SocketOperations::closeQuietly);
     }
   }
 }

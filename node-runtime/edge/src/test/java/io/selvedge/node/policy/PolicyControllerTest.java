@@ -4,7 +4,7 @@ package io.selvedge.node.policy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.selvedge.driver.PodSource;
+import io.selvedge.driver.RunningPodLister;
 import io.selvedge.driver.memory.MemoryPodAttachmentSource;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.model.Bytes;
@@ -15,22 +15,22 @@ import io.selvedge.model.NodePods;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
-import io.selvedge.model.Subject;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.node.core.NodeEffect;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.node.core.NodeAgentEffect;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.DriverOperationCounter;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.PolicyEnforcementState.Mode;
-import io.selvedge.node.status.StatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.policy.PodAttachment;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
+import io.selvedge.plan.policy.PodBridgeAttachment;
 import io.selvedge.plan.service.RunningPod;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import io.selvedge.replication.service.TrustedServices;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -44,12 +44,12 @@ import org.junit.jupiter.api.Test;
 /** Drives the controller of the edge {@code node1}. The one policy isolates pods named "db". */
 class PolicyControllerTest {
   private static final SmallFabric FABRIC = new SmallFabric("127.0.86.0/24", 2);
-  private static final View VIEW = FABRIC.view();
-  private static final Plan PLAN = FABRIC.plan(1);
-  private static final Subject SELF = SmallFabric.subject(1);
-  private static final Subject PEER = SmallFabric.subject(2);
-  private static final PodAttachment DB = pod("veth1", "db", "10.244.1.2");
-  private static final PodAttachment WEB = pod("veth2", "web", "10.244.1.3");
+  private static final TrustedFabricView VIEW = FABRIC.view();
+  private static final NodeNetworkPlan PLAN = FABRIC.plan(1);
+  private static final RecordSubjectId SELF = SmallFabric.subject(1);
+  private static final RecordSubjectId PEER = SmallFabric.subject(2);
+  private static final PodBridgeAttachment DB = pod("veth1", "db", "10.244.1.2");
+  private static final PodBridgeAttachment WEB = pod("veth2", "web", "10.244.1.3");
   private static final NetworkPolicy ISOLATE_DB =
       new NetworkPolicy(
           NetworkPolicy.Tier.NAMESPACE,
@@ -61,12 +61,12 @@ class PolicyControllerTest {
 
   private final MemoryPolicyTable table = new MemoryPolicyTable();
   private final MemoryPodAttachmentSource bridge = new MemoryPodAttachmentSource();
-  private final StatusRegistry status = new StatusRegistry();
-  private final List<NodeInput> published = new ArrayList<>();
-  private final Map<Subject, NodePods> nodePods =
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
+  private final List<NodeAgentInputEvent> published = new ArrayList<>();
+  private final Map<RecordSubjectId, NodePods> nodePods =
       new HashMap<>(Map.of(SELF, listing("db", "web"), PEER, listing()));
   private @Nullable Snapshot snapshot = snapshot(true, Map.of(ISOLATE_DB.id(), ISOLATE_DB));
-  private Map<Subject, PodAddresses> addresses = Map.of();
+  private Map<RecordSubjectId, PodAddresses> addresses = Map.of();
   private boolean updating;
   private long millis = -5_000;
   private long due;
@@ -111,7 +111,8 @@ class PolicyControllerTest {
     assertThat(bridge.acknowledged()).containsExactly("veth1");
     assertThat(bridge.announced()).containsExactly("veth1");
     assertThat(status.policyState().isolatedPods()).isEqualTo(1);
-    assertThat(published.getLast()).isEqualTo(new NodeInput.LocalRecordChanged(addressesOf(DB)));
+    assertThat(published.getLast())
+        .isEqualTo(new NodeAgentInputEvent.LocalRecordChanged(addressesOf(DB)));
     assertThat(due - millis).as("an idle node does not poll").isGreaterThan(60_000);
     assertThat(controller.needsPods()).isFalse();
   }
@@ -159,7 +160,7 @@ class PolicyControllerTest {
     var web = new PodIdentity("shop", "web", "", labels, List.of(), WEB.addresses());
     nodePods.put(SELF, new NodePods(new TreeMap<>(Map.of(web.id(), web))));
     deliver();
-    var anonymous = new PodAttachment("veth9", "", "", "", WEB.addresses(), Bytes.EMPTY);
+    var anonymous = new PodBridgeAttachment("veth9", "", "", "", WEB.addresses(), Bytes.EMPTY);
     bridge.attach(anonymous);
 
     controller = newController();
@@ -168,7 +169,8 @@ class PolicyControllerTest {
 
     assertThat(isOpen(anonymous)).isTrue();
     assertThat(reaches(anonymous)).isFalse();
-    assertThat(published).doesNotContain(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+    assertThat(published)
+        .doesNotContain(new NodeAgentInputEvent.LocalRecordChanged(addressesOf(WEB)));
   }
 
   @Test
@@ -208,7 +210,7 @@ class PolicyControllerTest {
   void opensPortForMacAddressOfPodThatRuntimeNames() {
     var mac = Bytes.ofHex("020000000002");
     deliver();
-    attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), mac));
+    attach(new PodBridgeAttachment("veth2", "", "", "", WEB.addresses(), mac));
     reportFromRuntime(WEB, Map.of());
 
     assertThat(isOpen(WEB)).isTrue();
@@ -250,7 +252,8 @@ class PolicyControllerTest {
     reportFromRuntime(WEB, Map.of("app", "web"));
 
     assertThat(table.resources()).isEqualTo(rules);
-    assertThat(published).containsExactly(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+    assertThat(published)
+        .containsExactly(new NodeAgentInputEvent.LocalRecordChanged(addressesOf(WEB)));
   }
 
   @Test
@@ -264,7 +267,8 @@ class PolicyControllerTest {
     deliver();
     deliver();
 
-    assertThat(published).containsExactly(new NodeInput.LocalRecordChanged(addressesOf(DB)));
+    assertThat(published)
+        .containsExactly(new NodeAgentInputEvent.LocalRecordChanged(addressesOf(DB)));
   }
 
   @Test
@@ -318,8 +322,8 @@ class PolicyControllerTest {
 
     assertThat(published)
         .containsExactly(
-            new NodeInput.LocalRecordChanged(PodAddresses.WITHDRAWN),
-            new NodeInput.LocalRecordChanged(addressesOf(DB)));
+            new NodeAgentInputEvent.LocalRecordChanged(PodAddresses.WITHDRAWN),
+            new NodeAgentInputEvent.LocalRecordChanged(addressesOf(DB)));
   }
 
   @Test
@@ -386,14 +390,15 @@ class PolicyControllerTest {
     controller.portsChanged();
     reconcile();
     advance(1_000);
-    bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
+    bridge.attach(new PodBridgeAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
     advance(300);
     assertThat(isOpen(WEB)).isFalse();
 
     bridge.attach(WEB);
     advance(200);
     assertThat(reaches(WEB)).isTrue();
-    assertThat(published.getLast()).isEqualTo(new NodeInput.LocalRecordChanged(addressesOf(WEB)));
+    assertThat(published.getLast())
+        .isEqualTo(new NodeAgentInputEvent.LocalRecordChanged(addressesOf(WEB)));
     assertThat(due - millis).isGreaterThan(60_000);
   }
 
@@ -403,7 +408,7 @@ class PolicyControllerTest {
     bridge.addUnidentified("veth2");
     controller.portsChanged();
     reconcile();
-    bridge.attach(new PodAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
+    bridge.attach(new PodBridgeAttachment("veth2", "", "", "", WEB.addresses(), Bytes.EMPTY));
     advance(60_000);
 
     assertThat(due - millis).isGreaterThan(60_000);
@@ -437,7 +442,7 @@ class PolicyControllerTest {
   private void send() {
     var policies = new TrustedPolicies(snapshot, updating, Map.copyOf(nodePods), addresses);
     controller.update(
-        new NodeEffect.UpdatePolicies(policies, VIEW, PLAN, TrustedServices.NONE),
+        new NodeAgentEffect.UpdatePolicies(policies, VIEW, PLAN, TrustedServices.NONE),
         millis * 1_000_000);
   }
 
@@ -446,16 +451,16 @@ class PolicyControllerTest {
     reconcile();
   }
 
-  private void attach(PodAttachment pod) {
+  private void attach(PodBridgeAttachment pod) {
     bridge.attach(pod);
     controller.portsChanged();
     reconcile();
   }
 
-  private void reportFromRuntime(PodAttachment pod, Map<String, String> labels) {
+  private void reportFromRuntime(PodBridgeAttachment pod, Map<String, String> labels) {
     var running =
         new RunningPod("shop", pod.name(), pod.addresses(), labels, RunningPod.Readiness.UNKNOWN);
-    controller.updatePods(new PodSource.Snapshot("the runtime", List.of(running)));
+    controller.updatePods(new RunningPodLister.Snapshot("the runtime", List.of(running)));
     reconcile();
   }
 
@@ -473,21 +478,21 @@ class PolicyControllerTest {
     millis = end;
   }
 
-  private boolean isOpen(PodAttachment pod) {
+  private boolean isOpen(PodBridgeAttachment pod) {
     return table.isOpen(pod.hostInterface(), pod.addresses().getFirst());
   }
 
-  private boolean reaches(PodAttachment server) {
+  private boolean reaches(PodBridgeAttachment server) {
     return table.allows(
         IpAddress.parse("10.244.2.9"), server.addresses().getFirst(), TransportProtocol.TCP, 80);
   }
 
-  private static PodAttachment pod(String port, String name, String address) {
-    return new PodAttachment(
+  private static PodBridgeAttachment pod(String port, String name, String address) {
+    return new PodBridgeAttachment(
         port, "shop", name, "", List.of(IpAddress.parse(address)), Bytes.EMPTY);
   }
 
-  private static PodAddresses addressesOf(PodAttachment pod) {
+  private static PodAddresses addressesOf(PodBridgeAttachment pod) {
     return new PodAddresses(List.of(new PodAddresses.Entry(pod.id(), "", pod.addresses())));
   }
 

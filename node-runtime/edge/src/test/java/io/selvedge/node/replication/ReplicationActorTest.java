@@ -9,14 +9,14 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.Subject;
-import io.selvedge.node.core.NodeInput;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.policy.TrustedPolicies;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.nio.file.Files;
@@ -54,9 +54,9 @@ class ReplicationActorTest {
   /** A running actor with its latest view and its status registry. */
   private record RunningNode(
       ActorRef<ReplicationActor.Command> actor,
-      AtomicReference<@Nullable View> view,
+      AtomicReference<@Nullable TrustedFabricView> view,
       AtomicReference<TrustedPolicies> policies,
-      StatusRegistry statusRegistry) {
+      NodeStatusRegistry statusRegistry) {
     boolean hasCommunity(String community) {
       var current = view.get();
       return current != null && current.communities().containsKey(community);
@@ -142,7 +142,7 @@ class ReplicationActorTest {
     edge.actor().tell(new ReplicationActor.UpdateReachablePeers(subjects(0)));
   }
 
-  private static SortedSet<Subject> subjects(int node) {
+  private static SortedSet<RecordSubjectId> subjects(int node) {
     return new TreeSet<>(Set.of(SmallFabric.subject(node)));
   }
 
@@ -151,9 +151,9 @@ class ReplicationActorTest {
   }
 
   private RunningNode spawn(SmallFabric nodeFabric, int node, String name) {
-    var view = new AtomicReference<@Nullable View>();
+    var view = new AtomicReference<@Nullable TrustedFabricView>();
     var policies = new AtomicReference<>(TrustedPolicies.NONE);
-    var statusRegistry = new StatusRegistry();
+    var statusRegistry = new NodeStatusRegistry();
     var behavior =
         ReplicationActor.create(
             settings(name),
@@ -161,9 +161,9 @@ class ReplicationActorTest {
             statusRegistry,
             () -> 0,
             input -> {
-              if (input instanceof NodeInput.ViewUpdated update) {
+              if (input instanceof NodeAgentInputEvent.ViewUpdated update) {
                 view.set(update.view());
-              } else if (input instanceof NodeInput.PoliciesUpdated update) {
+              } else if (input instanceof NodeAgentInputEvent.PoliciesUpdated update) {
                 policies.set(update.policies());
               }
             },

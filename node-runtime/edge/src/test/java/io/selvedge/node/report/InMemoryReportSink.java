@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-import io.selvedge.model.Subject;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.report.ReceivedReportTracker;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.ReportMessage;
@@ -16,10 +16,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** An in-memory {@link ReportSink} that retains only the most recent reports. */
-public final class InMemoryReportSink implements ReportSink {
+/** An in-memory {@link AuditReportSink} that retains only the most recent reports. */
+public final class InMemoryReportSink implements AuditReportSink {
   private final int max;
-  private final Map<Subject, ReceivedReportTracker> inboxes = new HashMap<>();
+  private final Map<RecordSubjectId, ReceivedReportTracker> inboxes = new HashMap<>();
   private final Deque<JournalEntry> journal = new ArrayDeque<>();
 
   /**
@@ -27,20 +27,22 @@ public final class InMemoryReportSink implements ReportSink {
    * reports that the node no longer has.
    */
   public sealed interface JournalEntry {
-    Subject node();
+    RecordSubjectId node();
   }
 
   /**
    * A report stored in memory. It is identified by its node, the epoch (the generation of the
    * node's outbox) and its sequence number within that epoch.
    */
-  public record Entry(Subject node, long epoch, long number, TimestampedReport timestamped)
+  public record Entry(
+      RecordSubjectId node, long epoch, long number, TimestampedAuditReport timestamped)
       implements JournalEntry {}
 
   /**
    * A gap in a node's report sequence, for reports that the node dropped before delivering them.
    */
-  public record SequenceGap(Subject node, long epoch, ReceivedReportTracker.MissingRange missing)
+  public record SequenceGap(
+      RecordSubjectId node, long epoch, ReceivedReportTracker.MissingRange missing)
       implements JournalEntry {}
 
   /** Creates a sink that retains at most the given number of entries. */
@@ -55,7 +57,7 @@ public final class InMemoryReportSink implements ReportSink {
 
   @Override
   public synchronized CompletionStage<ReportAck> submit(
-      Subject node, ReportMessage.FromNode message) {
+      RecordSubjectId node, ReportMessage.FromNode message) {
     var inbox = inboxes.getOrDefault(node, ReceivedReportTracker.EMPTY);
     var next =
         switch (message) {
@@ -70,7 +72,8 @@ public final class InMemoryReportSink implements ReportSink {
     return CompletableFuture.completedFuture(next.receipt(message));
   }
 
-  private void append(Subject node, long epoch, ReceivedReportTracker.BatchAcceptResult taken) {
+  private void append(
+      RecordSubjectId node, long epoch, ReceivedReportTracker.BatchAcceptResult taken) {
     if (taken.missing() != null) {
       journal.add(new SequenceGap(node, epoch, taken.missing()));
     }

@@ -4,11 +4,11 @@ package io.selvedge.node.report;
 
 import java.util.List;
 
-class InMemoryReportSinkTest extends ReportSinkContract {
+class InMemoryReportSinkTest extends AuditReportSinkContract {
   private final InMemoryReportSink sink = new InMemoryReportSink(100);
 
   @Override
-  protected ReportSink sink() {
+  protected AuditReportSink sink() {
     return sink;
   }
 

@@ -5,11 +5,11 @@ package io.selvedge.node.report;
 import java.util.List;
 
 /**
- * A {@link ReportSink} under test, together with read access to the entries that the sink has
+ * An {@link AuditReportSink} under test, together with read access to the entries that the sink has
  * journaled.
  */
 public interface InspectableReportSink {
-  ReportSink sink();
+  AuditReportSink sink();
 
   /** Returns the journaled entries, oldest first. */
   List<InMemoryReportSink.JournalEntry> journal();
@@ -19,7 +19,7 @@ public interface InspectableReportSink {
     var sink = new InMemoryReportSink(Integer.MAX_VALUE);
     return new InspectableReportSink() {
       @Override
-      public ReportSink sink() {
+      public AuditReportSink sink() {
         return sink;
       }
 

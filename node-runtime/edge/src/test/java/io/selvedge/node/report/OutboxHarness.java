@@ -5,16 +5,16 @@ package io.selvedge.node.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.LostReportsPlaceholder;
 import io.selvedge.model.Report.PathKind;
 import io.selvedge.model.Report.TunnelStage;
-import io.selvedge.model.ReportCause;
-import io.selvedge.model.Subject;
-import io.selvedge.report.Outbox;
+import io.selvedge.report.AuditReportOutbox;
 import io.selvedge.report.OutboxSettings;
 import io.selvedge.report.ReportAck;
 import io.selvedge.wire.MalformedRecordException;
@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * the disk must be journaled exactly once or be covered by a gap.
  */
 public final class OutboxHarness {
-  public static final Subject NODE = new Subject("beijing", "edge1");
-  public static final Subject PEER = new Subject("beijing", "edge2");
+  public static final RecordSubjectId NODE = new RecordSubjectId("beijing", "edge1");
+  public static final RecordSubjectId PEER = new RecordSubjectId("beijing", "edge2");
 
   private static final RecordPublicKey KEY = RecordPublicKey.ofHex("11".repeat(32));
 
@@ -77,10 +77,10 @@ public final class OutboxHarness {
   /** The in-memory state of one run of the node process. */
   private static final class Incarnation {
     final OutboxFile file;
-    final Outbox outbox;
+    final AuditReportOutbox outbox;
     final List<Integer> unwritten = new ArrayList<>();
 
-    Incarnation(OutboxFile file, Outbox outbox) {
+    Incarnation(OutboxFile file, AuditReportOutbox outbox) {
       this.file = file;
       this.outbox = outbox;
     }
@@ -116,14 +116,16 @@ public final class OutboxHarness {
     var found = file.contents();
     incarnation =
         new Incarnation(
-            file, Outbox.of(found.lines(), found.damaged(), now(), 1_000L * ++starts, settings));
+            file,
+            AuditReportOutbox.of(
+                found.lines(), found.damaged(), now(), 1_000L * ++starts, settings));
   }
 
   /** Creates one report. Two out of three reports are decisions, and the rest are telemetry. */
   void report() {
     if (incarnation != null) {
       int number = ++created;
-      var cause = ReportCause.of("report " + number);
+      var cause = AuditEventCause.of("report " + number);
       incarnation.outbox.add(
           switch (number % 6) {
             case 0, 3 -> new Report.RecordRejected("intruder", 1, cause);

@@ -11,7 +11,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Report;
-import io.selvedge.model.TimestampedReport;
+import io.selvedge.model.TimestampedAuditReport;
 import io.selvedge.node.report.ReportGatewayActor.ReportReceived;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.record.SignedEnvelope;
@@ -54,7 +54,7 @@ class ReportGatewayActorTest {
 
   @Test
   void rateLimitsEpochRequestsPerNode() {
-    ReportSink sink =
+    AuditReportSink sink =
         (_, _) -> {
           sinkCalls.incrementAndGet();
           return CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
@@ -77,7 +77,7 @@ class ReportGatewayActorTest {
   @CsvSource({"1, true, 1", "1, false, 5", "3, true, 1", "3, false, 5", "0, true, 5"})
   void chargesQuotaPerReportExceptForFailedOrLocalBatches(
       int node, boolean sinkSucceeds, int expectedSinkCalls) {
-    ReportSink sink =
+    AuditReportSink sink =
         (_, _) -> {
           sinkCalls.incrementAndGet();
           return sinkSucceeds
@@ -87,7 +87,7 @@ class ReportGatewayActorTest {
     var gateway = kit.spawn(ReportGatewayActor.create(fabric.signer(0), sink, CLOCK, CLOCK));
     gateway.tell(new ReportGatewayActor.UpdateView(fabric.view()));
     var report =
-        new TimestampedReport(
+        new TimestampedAuditReport(
             NOW,
             HybridTimestamp.ZERO,
             new Report.LostReportsPlaceholder(
@@ -111,7 +111,7 @@ class ReportGatewayActorTest {
    */
   @Test
   void sendsCorrectTimeAfterClockIsSetBack() {
-    ReportSink sink =
+    AuditReportSink sink =
         (_, _) -> CompletableFuture.completedFuture(new ReportAck.EpochOpened(1, 0, true));
     var wallClock = new AtomicReference<>(NOW.plus(Duration.ofDays(365)));
     var gateway =
@@ -131,7 +131,8 @@ class ReportGatewayActorTest {
   }
 
   private ReportReceived hello(int node, long nonce, DatagramTransport transport) {
-    var from = new ReportRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
+    var from =
+        new ReportDatagramRouter.Sender(fabric.address(node), fabric.signer(node).key(), 150);
     return new ReportReceived(from, new OpenEpoch(nonce, 0), transport, done::incrementAndGet);
   }
 

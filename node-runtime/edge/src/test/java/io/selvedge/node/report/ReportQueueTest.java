@@ -4,16 +4,17 @@ package io.selvedge.node.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
 import io.selvedge.node.status.QueueStats;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReportQueueTest {
-  private static final Report DECISION = new Report.Started(ReportCause.of("why"));
-  private static final Report TELEMETRY = new Report.RecordRejected("a", 1, ReportCause.of("why"));
+  private static final Report DECISION = new Report.Started(AuditEventCause.of("why"));
+  private static final Report TELEMETRY =
+      new Report.RecordRejected("a", 1, AuditEventCause.of("why"));
 
   @Test
   void returnsEachReportOnce() {
@@ -38,7 +39,7 @@ class ReportQueueTest {
 
   @Test
   void aggregatesManyRejectionsIntoFewReports() {
-    var rejections = new RejectionCounter();
+    var rejections = new PerSenderGossipRejectionCounter();
     for (int i = 0; i < 1_000; i++) {
       rejections.count("10.0.0." + i % 50, "the signature is invalid");
     }

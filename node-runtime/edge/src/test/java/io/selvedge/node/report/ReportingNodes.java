@@ -9,10 +9,10 @@ import akka.actor.testkit.typed.javadsl.ManualTime;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.disk.InMemoryFileStorage;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Report;
-import io.selvedge.model.ReportCause;
-import io.selvedge.node.core.NodeInput;
-import io.selvedge.node.status.StatusRegistry;
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.record.RecordSigner;
@@ -61,10 +61,10 @@ public final class ReportingNodes implements AutoCloseable {
    * actor has sent to the node core.
    */
   public record RunningReporter(
-      ActorRef<ReportsActor.Command> actor,
+      ActorRef<ReportOutboxActor.Command> actor,
       ReportQueue queue,
-      StatusRegistry statusRegistry,
-      Queue<NodeInput> inputs) {
+      NodeStatusRegistry statusRegistry,
+      Queue<NodeAgentInputEvent> inputs) {
     public void report(List<Report> reports) {
       queue.offer(reports);
     }
@@ -81,7 +81,7 @@ public final class ReportingNodes implements AutoCloseable {
   }
 
   RunningReporter start(
-      int node, InMemoryFileStorage disk, RecordSigner signer, @Nullable ReportSink sink) {
+      int node, InMemoryFileStorage disk, RecordSigner signer, @Nullable AuditReportSink sink) {
     return start(node, disk, signer, sink, new ReportQueue(QUEUE_CAPACITY));
   }
 
@@ -93,25 +93,25 @@ public final class ReportingNodes implements AutoCloseable {
       int node,
       InMemoryFileStorage disk,
       RecordSigner signer,
-      @Nullable ReportSink sink,
+      @Nullable AuditReportSink sink,
       ReportQueue queue) {
-    var statusRegistry = new StatusRegistry();
-    var inputs = new ConcurrentLinkedQueue<NodeInput>();
+    var statusRegistry = new NodeStatusRegistry();
+    var inputs = new ConcurrentLinkedQueue<NodeAgentInputEvent>();
     statusRegistry
         .problems()
         .setListener((fault, resolved) ->
             queue.offer(
-                new Report.Fault(fault.code(), resolved, ReportCause.of(fault.toString()))));
+                new Report.Fault(fault.code(), resolved, AuditEventCause.of(fault.toString()))));
     var actor =
         kit.spawn(
-            ReportsActor.create(
-                new ReportsActor.Dependencies(
+            ReportOutboxActor.create(
+                new ReportOutboxActor.Dependencies(
                     SmallFabric.subject(node),
                     signer,
                     disk,
                     SETTINGS,
                     queue,
-                    new RejectionCounter(),
+                    new PerSenderGossipRejectionCounter(),
                     network,
                     sink,
                     statusRegistry,
@@ -119,10 +119,10 @@ public final class ReportingNodes implements AutoCloseable {
                     now::get,
                     now::get,
                     1_000L * ++starts)));
-    actor.tell(new ReportsActor.UpdateView(fabric.view()));
-    actor.tell(new ReportsActor.AddressAssigned(fabric.address(node)));
+    actor.tell(new ReportOutboxActor.UpdateView(fabric.view()));
+    actor.tell(new ReportOutboxActor.AddressAssigned(fabric.address(node)));
     actor.tell(
-        new ReportsActor.UpdateReachablePeers(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
+        new ReportOutboxActor.UpdateReachablePeers(new TreeSet<>(Set.of(SmallFabric.subject(0)))));
     return new RunningReporter(actor, queue, statusRegistry, inputs);
   }
 

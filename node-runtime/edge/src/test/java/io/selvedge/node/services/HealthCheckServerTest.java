@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.plan.service.ServicePlanner.HealthCheckResponse;
+import io.selvedge.plan.service.ServiceLoadBalancingPlanner.HealthCheckResponse;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.resolve.ResolverSettings;
-import io.selvedge.dns.zone.ZoneSettings;
+import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.model.IpAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -27,7 +27,7 @@ class DnsSettingsTest {
     assertThat(settings.server().resolve())
         .isEqualTo(
             new ResolverSettings(
-                new ZoneSettings(DomainName.parse("cluster.local"), 30, settings.addresses()),
+                new DnsZoneSettings(DomainName.parse("cluster.local"), 30, settings.addresses()),
                 Map.of(),
                 Duration.ofDays(3),
                 false,

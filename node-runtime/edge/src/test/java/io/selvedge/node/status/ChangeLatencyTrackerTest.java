@@ -87,10 +87,10 @@ class ChangeLatencyTrackerTest {
   @Test
   void statusRegistryWaitsForTunnelsOfLatestPlan() {
     var fabric = new SmallFabric("127.0.87.0/24", 2);
-    var statusRegistry = new StatusRegistry();
-    statusRegistry.publish(new StatusRegistry.LastReconcileResult(fabric.plan(1), true));
+    var statusRegistry = new NodeStatusRegistry();
+    statusRegistry.publish(new NodeStatusRegistry.LastReconcileResult(fabric.plan(1), true));
     statusRegistry.publish(
-        new StatusRegistry.TunnelHealthByPeer(
+        new NodeStatusRegistry.TunnelHealthByPeer(
             new TreeMap<>(
                 Map.of(
                     "previous",
@@ -99,9 +99,9 @@ class ChangeLatencyTrackerTest {
     statusRegistry.changeLatencies().planned(System.nanoTime());
     statusRegistry.changeLatencies().passStarted();
     statusRegistry.changeLatencies().passSucceeded(System.nanoTime());
-    statusRegistry.publish(new StatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
+    statusRegistry.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), fabric.plan(1)));
     var tunnels = new TreeMap<String, PeerHealth>();
-    statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
+    statusRegistry.publish(new NodeStatusRegistry.TunnelHealthByPeer(tunnels));
     assertThat(statusRegistry.changeLatencies().toHealthy().cumulativeCounts()).endsWith(0);
     fabric
         .plan(1)
@@ -111,7 +111,7 @@ class ChangeLatencyTrackerTest {
             tunnels.put(
                 peer.name(),
                 new PeerHealth(peer.name(), PathHealth.HEALTHY, 1, null, PathQuality.UNKNOWN)));
-    statusRegistry.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
+    statusRegistry.publish(new NodeStatusRegistry.TunnelHealthByPeer(tunnels));
     assertThat(tunnels).isNotEmpty();
     assertThat(statusRegistry.changeLatencies().toHealthy().cumulativeCounts()).endsWith(1);
   }

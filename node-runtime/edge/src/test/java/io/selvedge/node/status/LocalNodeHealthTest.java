@@ -23,7 +23,7 @@ class LocalNodeHealthTest {
           PeerHealth.FailureStage.FIREWALL, Problem.error("IKE packets are dropped"), false);
 
   private final SmallFabric fabric = new SmallFabric("127.0.89.0/24", 3);
-  private final StatusRegistry status = new StatusRegistry();
+  private final NodeStatusRegistry status = new NodeStatusRegistry();
   private PeerPath.PathType pathType = PeerPath.PathType.DIRECT;
 
   @Test
@@ -109,10 +109,10 @@ class LocalNodeHealthTest {
           new PeerPath(
               name, PeerPath.State.UP, pathType, List.of(), List.of(), 0, PeerPath.Details.NONE));
     }
-    status.publish(new StatusRegistry.ViewAndPlan(fabric.view(), plan));
-    status.publish(new StatusRegistry.LastReconcileResult(plan, true));
-    status.publish(new StatusRegistry.PeerPaths(paths, true));
-    status.publish(new StatusRegistry.TunnelHealthByPeer(tunnels));
+    status.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), plan));
+    status.publish(new NodeStatusRegistry.LastReconcileResult(plan, true));
+    status.publish(new NodeStatusRegistry.PeerPaths(paths, true));
+    status.publish(new NodeStatusRegistry.TunnelHealthByPeer(tunnels));
     return LocalNodeHealth.of(status);
   }
 }

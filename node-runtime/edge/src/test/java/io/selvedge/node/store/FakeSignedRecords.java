@@ -6,9 +6,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
@@ -36,13 +36,13 @@ final class FakeSignedRecords {
    */
   static SignedRecord record(int subject, int version, int port) {
     var payload = new Payload.Endpoint(List.of(), port, 1);
-    var recordSubject = new Subject("beijing", "n" + subject);
+    var recordSubject = new RecordSubjectId("beijing", "n" + subject);
     var header =
         new RecordHeader(
             payload.type(),
             recordSubject,
             WRITER,
-            new Scope.OfNode(recordSubject),
+            new ReplicationScope.OfNode(recordSubject),
             new RecordVersion(0, version));
     var body = RecordCodec.body(header, RecordCodec.payload(payload));
     try {

@@ -120,7 +120,7 @@ class FileRecordStoreTest {
     var name = snapshot.orElseThrow();
     byte[] intact = disk.read(name);
     assertThat(intact.length).isGreaterThan(500);
-    put(name, Arrays.copyOf(intact, intact.length - StoreFrame.end(0).size()));
+    put(name, Arrays.copyOf(intact, intact.length - RecordStoreFileEntry.end(0).size()));
 
     assertThat(load().report()).isEqualTo(found(0, true, false, name + ".broken"));
     assertThat(load().report()).isEqualTo(NO_DAMAGE);
@@ -129,7 +129,7 @@ class FileRecordStoreTest {
   @Test
   void verifiesEachRecordOnceWhenStoreKeyIsLost() throws IOException {
     append(RECORDS);
-    disk.delete(StoreHmacKey.NAME);
+    disk.delete(RecordStoreHmacKey.NAME);
 
     assertThat(load()).isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
     assertThat(verified).isEqualTo(RECORDS.size());
@@ -141,7 +141,7 @@ class FileRecordStoreTest {
   void treatsCorruptStoreKeyAsLost() throws IOException {
     for (int bit = 0; bit < 36 * 8; bit += 7) {
       append(RECORDS);
-      disk.flipBit(StoreHmacKey.NAME, bit);
+      disk.flipBit(RecordStoreHmacKey.NAME, bit);
       assertThat(load())
           .isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
     }
@@ -150,7 +150,7 @@ class FileRecordStoreTest {
   @Test
   void treatsReplacedStoreKeyAsLost() throws IOException {
     append(RECORDS);
-    StoreHmacKey.generate(disk, new SplittableRandom(77));
+    RecordStoreHmacKey.generate(disk, new SplittableRandom(77));
 
     assertThat(load()).isEqualTo(new FileRecordStore.LoadedRecords(RECORDS, found(0, false, true)));
     assertThat(load().report()).isEqualTo(NO_DAMAGE);

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -42,7 +42,7 @@ class StartFromDiskTest {
     start("HMACs");
     assertThat(verified).hasValue(0);
 
-    DirectoryFileStorage.at(directory).delete(StoreHmacKey.NAME);
+    DirectoryFileStorage.at(directory).delete(RecordStoreHmacKey.NAME);
     start("signatures");
     assertThat(verified).hasValue(RECORDS);
 
@@ -77,10 +77,10 @@ class StartFromDiskTest {
     var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
     return IntStream.range(0, RECORDS)
         .mapToObj(number -> {
-          var subject = new Subject("beijing", "n" + number);
+          var subject = new RecordSubjectId("beijing", "n" + number);
           return signer.sign(
               subject,
-              new Scope.OfNode(subject),
+              new ReplicationScope.OfNode(subject),
               new RecordVersion(1, 1),
               new Payload.Endpoint(List.of(), 500, 1));
         })

@@ -144,7 +144,7 @@ class StoreCrashTest {
                       || loaded.report().tornBytes() > 0)
               .as("flipped bit %d of %s is detected", bit, name)
               .isTrue();
-          if (!name.equals(StoreHmacKey.NAME)) {
+          if (!name.equals(RecordStoreHmacKey.NAME)) {
             assertThat(loaded.records().size()).isGreaterThan(possibleHashes.size() - 2);
           }
         }
@@ -157,11 +157,11 @@ class StoreCrashTest {
     for (int cut = 1; cut < 60; cut++) {
       var random = new SplittableRandom(cut);
       var disk = new InMemoryFileStorage();
-      var acknowledged = ReservedVersionFile.FIRST;
+      var acknowledged = RecordVersionReservationFile.FIRST;
       for (int run = 0; run < 10; run++) {
         disk.cutPowerAfter(1 + (cut + run) % 13);
         try {
-          var versions = ReservedVersionFile.open(disk, "sequence");
+          var versions = RecordVersionReservationFile.open(disk, "sequence");
           assertThat(versions.reserved()).isGreaterThanOrEqualTo(acknowledged);
           for (int i = 0; i < 30; i++) {
             var upTo = new RecordVersion(1, versions.reserved().sequence() + 64);
@@ -173,7 +173,7 @@ class StoreCrashTest {
         }
         disk.losePower(random);
       }
-      assertThat(acknowledged).isGreaterThan(ReservedVersionFile.FIRST);
+      assertThat(acknowledged).isGreaterThan(RecordVersionReservationFile.FIRST);
     }
   }
 

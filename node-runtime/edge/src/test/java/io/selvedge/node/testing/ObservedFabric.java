@@ -4,9 +4,9 @@ package io.selvedge.node.testing;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
-import io.selvedge.node.diagnostics.HealthInputs;
-import io.selvedge.node.diagnostics.HealthInputs.Trait;
 import io.selvedge.node.diagnostics.HealthModel;
+import io.selvedge.node.diagnostics.HealthModelInputs;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
@@ -28,7 +28,7 @@ import java.util.TreeMap;
  */
 public final class ObservedFabric {
 
-  private final SortedMap<String, HealthInputs.Node> nodes = new TreeMap<>();
+  private final SortedMap<String, HealthModelInputs.Node> nodes = new TreeMap<>();
   private final Map<String, Map<String, TunnelState>> tunnels = new HashMap<>();
   private final Map<String, List<Problem>> problems = new HashMap<>();
   private final Map<String, PathHealth> healths = new HashMap<>();
@@ -54,7 +54,7 @@ public final class ObservedFabric {
 
   /** Adds a node that has tunnels to the given nodes. */
   public ObservedFabric add(String node, String site, Trait role, String... peers) {
-    nodes.put(node, new HealthInputs.Node(node, site, Set.of(role)));
+    nodes.put(node, new HealthModelInputs.Node(node, site, Set.of(role)));
     tunnels.put(node, new HashMap<>());
     problems.put(node, new ArrayList<>());
     sources.put(node, Source.QUERY);
@@ -135,7 +135,7 @@ public final class ObservedFabric {
     return Objects.requireNonNull(tunnels.get(node));
   }
 
-  public HealthInputs inputs() {
+  public HealthModelInputs inputs() {
     var observations = new HashMap<String, NodeObservation>();
     sources.forEach((node, source) ->
         observations.put(
@@ -150,7 +150,7 @@ public final class ObservedFabric {
                 Map.copyOf(tunnelsOf(node)),
                 false,
                 NodeObservation.Measurements.NONE)));
-    return new HealthInputs(
+    return new HealthModelInputs(
         List.copyOf(nodes.values()), observations, outages, List.of(), rejections);
   }
 

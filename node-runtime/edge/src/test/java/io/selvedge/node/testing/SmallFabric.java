@@ -5,30 +5,30 @@ package io.selvedge.node.testing;
 import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 
 import io.selvedge.model.Cidr;
-import io.selvedge.model.CloudNetwork;
-import io.selvedge.model.CloudToEdgeAccess;
+import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.CloudToEdgeAccessSettings;
 import io.selvedge.model.ConnectorPorts;
-import io.selvedge.model.FabricDns;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotIndex;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
-import io.selvedge.model.Role;
-import io.selvedge.model.Scope;
-import io.selvedge.model.Subject;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.plan.Plan;
-import io.selvedge.plan.Planner;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
-import io.selvedge.replication.trust.View;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -80,9 +80,9 @@ public final class SmallFabric {
       keys.add(RecordKeyPair.generate(RANDOM));
       ikeKeys.add(IkeKeys.generate(RANDOM));
     }
-    setCloudNetwork(CloudNetwork.NONE);
+    setCloudNetwork(CloudPodNetworkSettings.NONE);
     for (int node = 0; node <= edges; node++) {
-      publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
+      publish(subject(node), new ReplicationScope.OfNode(subject(node)), grant(node));
     }
     setCommunityMembers(IntStream.rangeClosed(1, edges).toArray());
     for (int node = 0; node <= edges; node++) {
@@ -97,7 +97,7 @@ public final class SmallFabric {
           signer(keys.get(node))
               .sign(
                   subject(node),
-                  new Scope.OfNode(subject(node)),
+                  new ReplicationScope.OfNode(subject(node)),
                   new RecordVersion(1, 1),
                   endpoint));
     }
@@ -108,19 +108,19 @@ public final class SmallFabric {
    * nodes as members.
    */
   public void setCommunityMembers(int... edges) {
-    records.removeIf(record -> record.scope() instanceof Scope.OfCommunity);
-    var members = new TreeSet<Subject>();
+    records.removeIf(record -> record.scope() instanceof ReplicationScope.OfCommunity);
+    var members = new TreeSet<RecordSubjectId>();
     for (int node : edges) {
       members.add(subject(node));
     }
     publish(
-        new Subject("beijing", "community:line"),
-        new Scope.OfCommunity("line"),
+        new RecordSubjectId("beijing", "community:line"),
+        new ReplicationScope.OfCommunity("line"),
         new Payload.Community("line", members));
   }
 
-  public static Subject subject(int node) {
-    return new Subject("beijing", "uid-" + node);
+  public static RecordSubjectId subject(int node) {
+    return new RecordSubjectId("beijing", "uid-" + node);
   }
 
   public IpAddress address(int node) {
@@ -148,21 +148,21 @@ public final class SmallFabric {
         subject(node), grant(node), authority.key(), signer(node), ikeKeyFile, enrollmentRecords());
   }
 
-  public View view() {
+  public TrustedFabricView view() {
     var statements = records.stream().flatMap(record -> record.decode().stream()).toList();
-    return View.of(statements, authority.key());
+    return TrustedFabricView.of(statements, authority.key());
   }
 
-  public Plan plan(int node) {
-    return Planner.plan(subject(node), view(), DEFAULTS);
+  public NodeNetworkPlan plan(int node) {
+    return NodeNetworkPlanner.plan(subject(node), view(), DEFAULTS);
   }
 
   /** Publishes the settings of the fabric, with the given network of the cloud nodes. */
-  public void setCloudNetwork(CloudNetwork cloud) {
+  public void setCloudNetwork(CloudPodNetworkSettings cloud) {
     records.removeIf(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
     publish(
-        new Subject("beijing", "fabric"),
-        new Scope.Fabric(),
+        new RecordSubjectId("beijing", "fabric"),
+        new ReplicationScope.Fabric(),
         new Payload.FabricSettings(
             "beijing",
             cidrs("10.244.0.0/16"),
@@ -172,7 +172,7 @@ public final class SmallFabric {
             1400,
             cloud,
             ConnectorPorts.DEFAULT,
-            FabricDns.DEFAULT,
+            FabricDnsSettings.DEFAULT,
             false));
   }
 
@@ -183,14 +183,16 @@ public final class SmallFabric {
   /** Makes an edge a spare. */
   public void makeSpare(int node) {
     spares.add(node);
-    publish(subject(node), new Scope.OfNode(subject(node)), grant(node));
+    publish(subject(node), new ReplicationScope.OfNode(subject(node)), grant(node));
   }
 
   private NodeGrant grant(int node) {
     var roles =
         node == 0 || node == connector
-            ? List.of(Role.CLOUD, Role.CONNECTOR)
-            : spares.contains(node) ? List.of(Role.EDGE, Role.SPARE) : List.of(Role.EDGE);
+            ? List.of(NodeRole.CLOUD, NodeRole.CONNECTOR)
+            : spares.contains(node)
+                ? List.of(NodeRole.EDGE, NodeRole.SPARE)
+                : List.of(NodeRole.EDGE);
     var communities = node == 0 ? List.<String>of() : List.of("line");
     return new NodeGrant(
         "node" + node,
@@ -205,7 +207,7 @@ public final class SmallFabric {
         new TreeSet<>(),
         keys.get(node).recordKey(),
         ikeKeys.get(node).ikeKey(),
-        CloudToEdgeAccess.PODS_ONLY,
+        CloudToEdgeAccessSettings.PODS_ONLY,
         0);
   }
 
@@ -227,7 +229,7 @@ public final class SmallFabric {
     return signed;
   }
 
-  private void publish(Subject subject, Scope scope, Payload payload) {
+  private void publish(RecordSubjectId subject, ReplicationScope scope, Payload payload) {
     records.add(authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload));
   }
 

@@ -7,7 +7,7 @@ import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.TransportProtocol;
-import io.selvedge.plan.policy.PolicyResource.ConnectionSide;
+import io.selvedge.plan.policy.CompiledPolicyPart.ConnectionSide;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.HexFormat;

@@ -4,7 +4,7 @@ package io.selvedge.driver.nft.policy;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.PolicyTable;
+import io.selvedge.driver.NetworkPolicyRuleTable;
 import io.selvedge.driver.netlink.Conntrack;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.nft.NftCounter;
@@ -18,8 +18,8 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.policy.CompiledPolicyDelta;
-import io.selvedge.plan.policy.PolicyResource;
-import io.selvedge.plan.policy.PolicyResource.AllowedBridgePort;
+import io.selvedge.plan.policy.CompiledPolicyPart;
+import io.selvedge.plan.policy.CompiledPolicyPart.AllowedBridgePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,13 +36,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link PolicyTable} implemented by two nftables tables named {@code selvedge-policy}. The table
- * in family inet evaluates connections, and the table in family bridge is the port filter.
+ * A {@link NetworkPolicyRuleTable} implemented by two nftables tables named {@code
+ * selvedge-policy}. The table in family inet evaluates connections, and the table in family bridge
+ * is the port filter.
  *
  * <p>nft(8) writes the fixed rules. Every other change is one netlink transaction for both tables
  * that contains only the difference.
  */
-public final class NftPolicyTable implements PolicyTable {
+public final class NftPolicyTable implements NetworkPolicyRuleTable {
 
   /** The name of the file in the node's data directory that closes the ports at boot. */
   public static final String BOOT_FILE = "boot.nft.policy";
@@ -58,7 +59,7 @@ public final class NftPolicyTable implements PolicyTable {
   private final PodBridgeClient podBridge;
 
   /** The translator for changes, or null if a full synchronization is required first. */
-  private @Nullable PolicyTranslator translator;
+  private @Nullable PolicyToNftTranslator translator;
 
   private boolean hasPortFilter = true;
   private boolean hasBridgeNetfilter = true;
@@ -107,17 +108,17 @@ public final class NftPolicyTable implements PolicyTable {
   }
 
   @Override
-  public int sync(String bridge, Collection<Cidr> podCidrs, Collection<PolicyResource> all)
+  public int sync(String bridge, Collection<Cidr> podCidrs, Collection<CompiledPolicyPart> all)
       throws IOException {
     translator = null;
     changeReported.set(false);
     nftables.startTracking();
     repairs = 0;
-    var found = new EnumMap<NftTableName, PolicyTableState>(NftTableName.class);
+    var found = new EnumMap<NftTableName, PolicyNftTableContent>(NftTableName.class);
     var fixed = install(bridge, podCidrs, (rules, family) -> repair(rules, family, found));
-    var next = new PolicyTranslator(fixed, all);
+    var next = new PolicyToNftTranslator(fixed, all);
     var desired = next.start(all);
-    var inet = found.getOrDefault(NftTableName.POLICY, new PolicyTableState()).sets();
+    var inet = found.getOrDefault(NftTableName.POLICY, new PolicyNftTableContent()).sets();
     var opened =
         addresses(all)
             .filter(address ->
@@ -260,10 +261,10 @@ public final class NftPolicyTable implements PolicyTable {
       for (var reason : DropReason.values()) {
         var name =
             switch (reason) {
-              case INGRESS -> PolicyFixedRules.DROP_INGRESS;
-              case EGRESS -> PolicyFixedRules.DROP_EGRESS;
-              case CLOSED_PORT -> PolicyFixedRules.DROP_CLOSED;
-              case SPOOFED -> PolicyFixedRules.DROP_SPOOFED;
+              case INGRESS -> StaticPolicyNftRules.DROP_INGRESS;
+              case EGRESS -> StaticPolicyNftRules.DROP_EGRESS;
+              case CLOSED_PORT -> StaticPolicyNftRules.DROP_CLOSED;
+              case SPOOFED -> StaticPolicyNftRules.DROP_SPOOFED;
             };
         dropped.merge(
             reason, counters.getOrDefault(name, new NftCounter(0, 0)).packets(), Long::sum);
@@ -280,14 +281,14 @@ public final class NftPolicyTable implements PolicyTable {
 
   /** Installs the fixed rules of one table. */
   private interface TableInstaller {
-    void install(PolicyFixedRules rules, NftTableName family) throws IOException;
+    void install(StaticPolicyNftRules rules, NftTableName family) throws IOException;
   }
 
   /** Installs each table that the kernel supports, and returns the rules for these tables. */
-  private PolicyFixedRules install(
+  private StaticPolicyNftRules install(
       String bridge, Collection<Cidr> podCidrs, TableInstaller installer) throws IOException {
     hasBridgeNetfilter = Files.exists(bridgeNetfilter);
-    var rules = new PolicyFixedRules(bridge, List.copyOf(podCidrs), true, hasBridgeNetfilter);
+    var rules = new StaticPolicyNftRules(bridge, List.copyOf(podCidrs), true, hasBridgeNetfilter);
     try {
       installer.install(rules, NftTableName.POLICY_BRIDGE);
       hasPortFilter = true;
@@ -298,7 +299,7 @@ public final class NftPolicyTable implements PolicyTable {
         throw failed;
       }
       hasPortFilter = false;
-      rules = new PolicyFixedRules(bridge, rules.podCidrs(), false, hasBridgeNetfilter);
+      rules = new StaticPolicyNftRules(bridge, rules.podCidrs(), false, hasBridgeNetfilter);
     }
     installer.install(rules, NftTableName.POLICY);
     return rules;
@@ -306,7 +307,9 @@ public final class NftPolicyTable implements PolicyTable {
 
   /** Makes the fixed rules of a table current, and stores the table's remaining content. */
   private void repair(
-      PolicyFixedRules rules, NftTableName family, Map<NftTableName, PolicyTableState> found)
+      StaticPolicyNftRules rules,
+      NftTableName family,
+      Map<NftTableName, PolicyNftTableContent> found)
       throws IOException {
     var fixed = rules.table(family, false);
     var table = nftables.read(family);
@@ -326,12 +329,12 @@ public final class NftPolicyTable implements PolicyTable {
     if (table == null) {
       throw new IOException("another program has deleted the nftables table " + family.fullName());
     }
-    var state = new PolicyTableState();
+    var state = new PolicyNftTableContent();
     for (var entry : table.chains().entrySet()) {
       var name = entry.getKey();
       var chain = entry.getValue();
       var declared = fixed.chains().get(name);
-      boolean ingress = name.equals(PolicyFixedRules.INGRESS_CHAIN);
+      boolean ingress = name.equals(StaticPolicyNftRules.INGRESS_CHAIN);
       if (ingress && chain.drops()) {
         var transaction = new NftTransaction();
         transaction.resetPolicy(family, name);
@@ -365,12 +368,12 @@ public final class NftPolicyTable implements PolicyTable {
   }
 
   /** Removes the sets whose elements do not come from the resources from a state. */
-  private static Map<NftTableName, PolicyTableState> withoutObservedSets(
-      Map<NftTableName, PolicyTableState> tables) {
+  private static Map<NftTableName, PolicyNftTableContent> withoutObservedSets(
+      Map<NftTableName, PolicyNftTableContent> tables) {
     var ports = tables.get(NftTableName.POLICY_BRIDGE);
     if (ports != null) {
-      PolicyFixedRules.SENDER_SETS.forEach(ports.sets()::remove);
-      ports.sets().remove(PolicyFixedRules.NODE_MACS);
+      StaticPolicyNftRules.SENDER_SETS.forEach(ports.sets()::remove);
+      ports.sets().remove(StaticPolicyNftRules.NODE_MACS);
     }
     return tables;
   }
@@ -379,12 +382,12 @@ public final class NftPolicyTable implements PolicyTable {
    * Prevents pods from using the MAC addresses of the bridge and the probe pod. This is not counted
    * as an operation, because it follows the node's own changes and repairs no drift.
    */
-  private void reserveNodeMacAddresses(PolicyFixedRules rules) throws IOException {
+  private void reserveNodeMacAddresses(StaticPolicyNftRules rules) throws IOException {
     if (rules.portFilter()) {
-      var set = PolicyFixedRules.NODE_MACS;
-      var found = new PolicyTableState();
+      var set = StaticPolicyNftRules.NODE_MACS;
+      var found = new PolicyNftTableContent();
       found.sets().put(set, elements(NftTableName.POLICY_BRIDGE, set));
-      var desired = new PolicyTableState();
+      var desired = new PolicyNftTableContent();
       var addresses = podBridge.nodeMacAddresses(rules.bridge());
       desired.sets().put(set, addresses.stream().map(NftElement::of).collect(Collectors.toSet()));
       write(Map.of(NftTableName.POLICY_BRIDGE, found), Map.of(NftTableName.POLICY_BRIDGE, desired));
@@ -392,23 +395,23 @@ public final class NftPolicyTable implements PolicyTable {
   }
 
   /** Forgets the MAC addresses of the ports that are no longer open. */
-  private int releaseMacAddresses(PolicyTranslator ports) throws IOException {
+  private int releaseMacAddresses(PolicyToNftTranslator ports) throws IOException {
     if (!ports.fixed().portFilter()) {
       return 0;
     }
-    var found = new PolicyTableState();
-    for (var set : PolicyFixedRules.SENDER_SETS) {
+    var found = new PolicyNftTableContent();
+    for (var set : StaticPolicyNftRules.SENDER_SETS) {
       found.sets().put(set, elements(NftTableName.POLICY_BRIDGE, set));
     }
     var valid = new HashSet<NftElement>();
-    for (var sender : found.sets().getOrDefault(PolicyFixedRules.SENDERS, Set.of())) {
+    for (var sender : found.sets().getOrDefault(StaticPolicyNftRules.SENDERS, Set.of())) {
 
       var port = NftElement.of(sender.keyPart(0, 16));
       if (ports.isOpen(port)) {
         valid.addAll(List.of(sender, port, NftElement.of(sender.keyPart(16, 6))));
       }
     }
-    var retained = new PolicyTableState();
+    var retained = new PolicyNftTableContent();
     found
         .sets()
         .forEach((name, elements) ->
@@ -419,20 +422,20 @@ public final class NftPolicyTable implements PolicyTable {
         Map.of(NftTableName.POLICY_BRIDGE, found), Map.of(NftTableName.POLICY_BRIDGE, retained));
   }
 
-  private static Stream<IpAddress> addresses(Collection<PolicyResource> resources) {
+  private static Stream<IpAddress> addresses(Collection<CompiledPolicyPart> resources) {
     return resources.stream()
         .flatMap(each ->
             each instanceof AllowedBridgePort port ? Stream.of(port.address()) : Stream.empty());
   }
 
   private int write(
-      Map<NftTableName, PolicyTableState> from, Map<NftTableName, PolicyTableState> to)
+      Map<NftTableName, PolicyNftTableContent> from, Map<NftTableName, PolicyNftTableContent> to)
       throws IOException {
     try {
       var transaction = new NftTransaction();
       to.forEach((family, state) ->
           state.writeChanges(
-              from.getOrDefault(family, new PolicyTableState()), family, transaction));
+              from.getOrDefault(family, new PolicyNftTableContent()), family, transaction));
       return nftables.commit(transaction);
     } catch (Netlink.RejectedException rejected) {
       throw new IOException(
@@ -442,7 +445,7 @@ public final class NftPolicyTable implements PolicyTable {
     }
   }
 
-  private void writeBootFile(PolicyFixedRules rules) throws IOException {
+  private void writeBootFile(StaticPolicyNftRules rules) throws IOException {
     // The script fails if a table exists, so that it cannot close ports that are open.
     var script =
         rules.families().stream()

@@ -6,7 +6,7 @@ import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.nft.NftTable;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import java.io.IOException;
@@ -236,7 +236,7 @@ public final class DnsFallbackTable {
     for (var target : List.of("zone", "server")) {
       var verdict = "goto to_" + target;
       var pods =
-          Immutable.concat(
+          ImmutableCopies.concat(
               List.of(HUNG + "socket transparent 0 " + verdict), unlessListening(verdict));
       table.chain("by_socket_" + target, pods);
       table.chain("by_flags_" + target, List.of(FLAG + " @closed " + verdict, HUNG + verdict));

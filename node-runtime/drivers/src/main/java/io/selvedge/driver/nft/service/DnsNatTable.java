@@ -8,7 +8,7 @@ import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.Nftables;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.io.IOException;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public final class DnsNatTable {
   private static final String QUERY = " meta l4proto { tcp, udp } th dport 53 ";
 
   private final CommandRunner commands;
-  private @Nullable PodDnsAddresses applied;
+  private @Nullable NodeDnsServerAddresses applied;
 
   public DnsNatTable(CommandRunner commands) {
     this.commands = commands;
@@ -44,7 +44,7 @@ public final class DnsNatTable {
    *
    * @param verify whether another program may have changed the table since the last call
    */
-  public void apply(PodDnsAddresses path, boolean verify) throws IOException {
+  public void apply(NodeDnsServerAddresses path, boolean verify) throws IOException {
     if (path.equals(applied) && !verify) {
       return;
     }
@@ -59,7 +59,7 @@ public final class DnsNatTable {
     applied = path;
   }
 
-  private static NftTable table(PodDnsAddresses path) {
+  private static NftTable table(NodeDnsServerAddresses path) {
     var pods = new ArrayList<String>();
     var host = new ArrayList<String>();
     var hostSources = new ArrayList<String>();
@@ -83,8 +83,8 @@ public final class DnsNatTable {
     host.add(
         "ip saddr %s %s"
             .formatted(
-                PodDnsAddresses.STUB_CLIENT,
-                dnat(PodDnsAddresses.STUB_RESOLVER, PodDnsAddresses.STUB_RESOLVER)));
+                NodeDnsServerAddresses.STUB_CLIENT,
+                dnat(NodeDnsServerAddresses.STUB_RESOLVER, NodeDnsServerAddresses.STUB_RESOLVER)));
     return NftTable.builder(NftTableName.DNS_NAT)
         .baseChain("prerouting", "nat hook prerouting priority " + PRIORITY, pods)
         .baseChain("output", "nat hook output priority " + PRIORITY, host)

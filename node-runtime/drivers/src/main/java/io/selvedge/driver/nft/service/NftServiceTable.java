@@ -3,15 +3,15 @@
 package io.selvedge.driver.nft.service;
 
 import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.ServiceTable;
+import io.selvedge.driver.ServiceLoadBalancerTable;
 import io.selvedge.driver.netlink.Netlink;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NftTransaction;
 import io.selvedge.driver.nft.Nftables;
-import io.selvedge.model.Immutable;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Problem;
 import io.selvedge.plan.service.ServiceFrontend;
-import io.selvedge.plan.service.ServiceRulesNodeConfig;
+import io.selvedge.plan.service.ServiceProxyNodeConfig;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,13 +24,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link ServiceTable} implemented by the nftables table {@code inet selvedge-services}.
+ * A {@link ServiceLoadBalancerTable} implemented by the nftables table {@code inet
+ * selvedge-services}.
  *
  * <p>An update is one transaction that contains only the changed set elements, regardless of the
  * size of the table. The rules are rewritten only when a backend count or session affinity timeout
  * is used for the first time.
  */
-public final class NftServiceTable implements ServiceTable {
+public final class NftServiceTable implements ServiceLoadBalancerTable {
   private static final int MAX_AFFINITY_PASSES = 10;
 
   private final CommandRunner commands;
@@ -48,7 +49,7 @@ public final class NftServiceTable implements ServiceTable {
    * The installed rules, or null if a full synchronization is required before the next incremental
    * change.
    */
-  private @Nullable ServiceRules rules;
+  private @Nullable ServiceNftRules rules;
 
   public NftServiceTable(CommandRunner commands) throws IOException {
     this.commands = commands;
@@ -61,11 +62,11 @@ public final class NftServiceTable implements ServiceTable {
   }
 
   @Override
-  public int sync(ServiceRulesNodeConfig baseConfig, FrontendSource all) throws IOException {
+  public int sync(ServiceProxyNodeConfig baseConfig, FrontendSource all) throws IOException {
     rules = null;
     nftables.startTracking();
     var table = nftables.read(NftTableName.SERVICES);
-    var installed = ServiceRules.read(nftables, baseConfig);
+    var installed = ServiceNftRules.read(nftables, baseConfig);
     var difference = new ElementDiff(baseConfig);
     all.forEach(difference::addDesired);
     var needed = needed(baseConfig);
@@ -74,7 +75,7 @@ public final class NftServiceTable implements ServiceTable {
     // For a new table, write the rules after the elements, so that no connection is rejected
     // while the table is incomplete.
     if (table == null) {
-      nftables.install(ServiceRules.sets().build());
+      nftables.install(ServiceNftRules.sets().build());
     } else if (!rulesCurrent) {
       write(union(installed, needed));
     }
@@ -120,7 +121,7 @@ public final class NftServiceTable implements ServiceTable {
     }
     int operations =
         transact(remove, add)
-            + removeStale(StaleFlowFinder.between(installed.baseConfig(), before, after));
+            + removeStale(StaleConntrackEntryFinder.between(installed.baseConfig(), before, after));
     rules = installed;
     return operations;
   }
@@ -136,7 +137,7 @@ public final class NftServiceTable implements ServiceTable {
     return 1
         + (installed == null
             ? 0
-            : new StaleFlowFinder(installed.baseConfig())
+            : new StaleConntrackEntryFinder(installed.baseConfig())
                 .includeUnknown()
                 .deleteUdpFlows(nftables.netlink(), commands));
   }
@@ -164,11 +165,11 @@ public final class NftServiceTable implements ServiceTable {
     private final Set<NftServiceElement> keys = new HashSet<>();
     private final List<NftServiceElement> missing = new ArrayList<>();
     private final Set<ServiceFrontend.MatchKey> externals = new HashSet<>();
-    private final StaleFlowFinder stale;
+    private final StaleConntrackEntryFinder stale;
     private boolean hasDuplicateKeys;
 
-    ElementDiff(ServiceRulesNodeConfig baseConfig) throws IOException {
-      stale = new StaleFlowFinder(baseConfig).includeUnknown();
+    ElementDiff(ServiceProxyNodeConfig baseConfig) throws IOException {
+      stale = new StaleConntrackEntryFinder(baseConfig).includeUnknown();
       counts.clear();
       affinities.clear();
       for (var set : NftServiceSet.PLANNED) {
@@ -209,7 +210,7 @@ public final class NftServiceTable implements ServiceTable {
     }
   }
 
-  private int removeStale(StaleFlowFinder stale) throws IOException {
+  private int removeStale(StaleConntrackEntryFinder stale) throws IOException {
     // A remaining affinity entry would send a deleted UDP flow to the same backend again.
     return removeStaleClients(stale) + stale.deleteUdpFlows(nftables.netlink(), commands);
   }
@@ -218,7 +219,7 @@ public final class NftServiceTable implements ServiceTable {
    * Removes stale session affinity entries until a read finds none. The kernel deletes expired
    * entries concurrently, which can make a read skip other entries or make a transaction fail.
    */
-  private int removeStaleClients(StaleFlowFinder stale) throws IOException {
+  private int removeStaleClients(StaleConntrackEntryFinder stale) throws IOException {
     int removed = 0;
     for (int pass = 1; pass <= MAX_AFFINITY_PASSES; pass++) {
       var clients = stale.clients(nftables);
@@ -260,8 +261,8 @@ public final class NftServiceTable implements ServiceTable {
     return one + other == 0 ? null : one + other;
   }
 
-  private ServiceRules needed(ServiceRulesNodeConfig baseConfig) {
-    return new ServiceRules(
+  private ServiceNftRules needed(ServiceProxyNodeConfig baseConfig) {
+    return new ServiceNftRules(
         baseConfig, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
   }
 
@@ -269,13 +270,13 @@ public final class NftServiceTable implements ServiceTable {
    * Returns rules that support both the current and the new frontends, so that the current
    * frontends work until their elements are replaced.
    */
-  private static ServiceRules union(ServiceRules installed, ServiceRules needed) {
-    var counts = Immutable.union(installed.counts(), needed.counts());
-    var affinities = Immutable.union(installed.affinities(), needed.affinities());
-    return new ServiceRules(needed.baseConfig(), counts, affinities);
+  private static ServiceNftRules union(ServiceNftRules installed, ServiceNftRules needed) {
+    var counts = ImmutableCopies.union(installed.counts(), needed.counts());
+    var affinities = ImmutableCopies.union(installed.affinities(), needed.affinities());
+    return new ServiceNftRules(needed.baseConfig(), counts, affinities);
   }
 
-  private void write(ServiceRules desired) throws IOException {
+  private void write(ServiceNftRules desired) throws IOException {
     if (!nftables.install(desired.table())) {
       throw new IOException(
           "the nftables table for Services had an incompatible object and was recreated; its"

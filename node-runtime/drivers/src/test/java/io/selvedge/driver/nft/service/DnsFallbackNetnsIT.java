@@ -11,7 +11,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.DnsFallbackPlan;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
-import io.selvedge.plan.service.PodDnsAddresses;
+import io.selvedge.plan.service.NodeDnsServerAddresses;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -97,7 +97,7 @@ class DnsFallbackNetnsIT {
     }
     var pods = List.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("fd00:1::/64"));
     new DnsNatTable(node.commands())
-        .apply(new PodDnsAddresses(pods, DNS, List.of(KUBE_DNS)), false);
+        .apply(new NodeDnsServerAddresses(pods, DNS, List.of(KUBE_DNS)), false);
     table.apply(REDIRECT);
     start();
   }

@@ -6,10 +6,10 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.testing.EchoServer;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
-import io.selvedge.plan.FilterResource;
 import io.selvedge.plan.HostResourceDiff;
-import io.selvedge.plan.PlanReason;
-import io.selvedge.plan.PlannedResource;
+import io.selvedge.plan.PacketFilterResource;
+import io.selvedge.plan.PlanEntryExplanation;
+import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,9 +105,9 @@ final class ServiceTestTopology implements AutoCloseable {
   }
 
   private void installFilter() throws IOException {
-    var all = new ArrayList<FilterResource>();
+    var all = new ArrayList<PacketFilterResource>();
     all.add(
-        new FilterResource.FixedRules(
+        new PacketFilterResource.FixedRules(
             new TreeSet<>(List.of("ipsec0", "ipsec1")),
             new TreeSet<>(List.of("cni0", "selvedge0")),
             7946,
@@ -117,7 +117,7 @@ final class ServiceTestTopology implements AutoCloseable {
             false,
             new TreeSet<>(),
             new TreeSet<>()));
-    all.add(new FilterResource.ServiceCidr(Cidr.parse("10.100.0.0/24")));
+    all.add(new PacketFilterResource.ServiceCidr(Cidr.parse("10.100.0.0/24")));
     for (var family :
         List.of(
             "10.244.0.0/16 100.71.0.0/16 10.96.0.0/16 10.244.1.0/24 10.244.2.0/24",
@@ -126,13 +126,13 @@ final class ServiceTestTopology implements AutoCloseable {
       var own = cidrs.get(3);
       all.addAll(
           List.of(
-              new FilterResource.ClusterCidr(cidrs.get(0)),
-              new FilterResource.FabricCidr(cidrs.get(1)),
-              new FilterResource.ServiceCidr(cidrs.get(2)),
-              new FilterResource.LocalPodCidr(own),
-              new FilterResource.AllowedCidrPair(own, own),
-              new FilterResource.AllowedCidrPair(own, cidrs.get(4)),
-              new FilterResource.AllowedCidrPair(cidrs.get(4), own)));
+              new PacketFilterResource.ClusterCidr(cidrs.get(0)),
+              new PacketFilterResource.FabricCidr(cidrs.get(1)),
+              new PacketFilterResource.ServiceCidr(cidrs.get(2)),
+              new PacketFilterResource.LocalPodCidr(own),
+              new PacketFilterResource.AllowedCidrPair(own, own),
+              new PacketFilterResource.AllowedCidrPair(own, cidrs.get(4)),
+              new PacketFilterResource.AllowedCidrPair(cidrs.get(4), own)));
     }
     new NftDriver(node.commands())
         .apply(
@@ -140,8 +140,8 @@ final class ServiceTestTopology implements AutoCloseable {
                 List.of(),
                 all.stream()
                     .map(each ->
-                        new PlannedResource<>(
-                            each, new PlanReason("required by a test", List.of())))
+                        new PlannedHostResource<>(
+                            each, new PlanEntryExplanation("required by a test", List.of())))
                     .toList()));
   }
 

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.model;
+
+/**
+ * Identifies the object that a record describes, as {@code cluster/uid}. A node's UID is immutable,
+ * whereas its name is an attribute of its grant.
+ */
+public record RecordSubjectId(String cluster, String uid) implements Comparable<RecordSubjectId> {
+  public RecordSubjectId {
+    if (cluster.isEmpty() || uid.isEmpty() || cluster.indexOf('/') >= 0) {
+      throw new IllegalArgumentException(
+          "a subject needs a non-empty cluster name without '/' and a non-empty UID");
+    }
+  }
+
+  public static RecordSubjectId parse(String text) {
+    int slash = text.indexOf('/');
+    if (slash < 0) {
+      throw new IllegalArgumentException("invalid subject '" + text + "': expected cluster/uid");
+    }
+    return new RecordSubjectId(text.substring(0, slash), text.substring(slash + 1));
+  }
+
+  @Override
+  public int compareTo(RecordSubjectId other) {
+    int byCluster = cluster.compareTo(other.cluster);
+    return byCluster != 0 ? byCluster : uid.compareTo(other.uid);
+  }
+
+  @Override
+  public String toString() {
+    return cluster + "/" + uid;
+  }
+}

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.paths.select;
+
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
+import io.selvedge.paths.IkeSaQueries;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.PeerPath;
+import io.selvedge.paths.PeerPath.PathType;
+import io.selvedge.paths.PeerPath.State;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import io.selvedge.plan.TcpFallbackPlanRewriter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the {@link PeerPath} of a peer from its IKE SAs and from the path that {@link
+ * TunnelPathSelector} has selected.
+ */
+final class PeerPathBuilder {
+  private PeerPathBuilder() {}
+
+  static PeerPath of(
+      PeerTunnelPlan peer,
+      IkeSaAndRouteSnapshot observed,
+      boolean directHealthy,
+      boolean endToEndBlocked,
+      @Nullable PeerTunnelPlan relay,
+      long now) {
+    var connection = peer.connection();
+    var established = PeerIkeSas.with(peer, observed).current();
+    var type = typeOf(peer, !established.isEmpty(), directHealthy, relay != null);
+    boolean initiated =
+        connection != null && !IkeSaQueries.of(connection.name(), observed.with(peer)).isEmpty();
+    var state = type != PathType.NONE ? State.UP : initiated ? State.CONNECTING : State.DOWN;
+    var endToEnd = peer.relayed().endToEnd();
+    var encrypting =
+        type == PathType.RELAY && endToEnd != null && observed.has(endToEnd.daemon())
+            ? PeerIkeSas.with(endToEnd, observed).current()
+            : established;
+    var details =
+        new PeerPath.Details(
+            type == PathType.RELAY && relay != null ? relay.name() : null,
+            peer.daemon() == IkeDaemon.RELAY && relay != null && !relay.peer().equals(peer.peer()),
+            usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
+            !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum),
+            endToEndBlocked);
+    var sas = established.isEmpty() ? encrypting : established;
+    return new PeerPath(
+        peer.name(),
+        state,
+        type,
+        sas.stream().map(IkeSa::id).toList(),
+        sas.stream().flatMap(a -> a.children().stream()).map(c -> c.id()).toList(),
+        now,
+        details);
+  }
+
+  private static boolean usesTcp(PeerTunnelPlan nextHop, IkeSaAndRouteSnapshot observed) {
+    return nextHop.daemon() == IkeDaemon.RELAY
+        && PeerIkeSas.with(nextHop, observed).current().stream()
+            .anyMatch(each ->
+                each.remoteAddress().equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));
+  }
+
+  private static PathType typeOf(
+      PeerTunnelPlan peer, boolean established, boolean directHealthy, boolean relayUp) {
+    return switch (peer.daemon()) {
+      case RELAY -> established ? PathType.DIRECT : PathType.NONE;
+      case DIRECT, END_TO_END -> {
+        if (directHealthy) {
+          yield peer.via() == PeerTunnelPlan.PathType.LAN ? PathType.LAN : PathType.DIRECT;
+        }
+        yield relayUp ? PathType.RELAY : PathType.NONE;
+      }
+    };
+  }
+}

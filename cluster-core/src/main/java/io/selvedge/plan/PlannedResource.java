@@ -1,6 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-// Copyright the Selvedge authors
-package io.selvedge.plan;
-
-/** A resource that the host should have, with the reason why it is planned. */
-public record PlannedResource<R extends HostResource>(R resource, PlanReason reason) {}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.replication.trust;
+
+import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.ReplicationScope;
+import java.util.Collections;
+import java.util.function.Predicate;
+
+/**
+ * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes
+ * to. Scopes are checked individually instead of being listed, because a connector serves thousands
+ * of nodes.
+ *
+ * @param all whether the node may read every scope, in which case {@code scopes} need not be
+ *     evaluated
+ */
+public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> scopes) {
+  public static final RecordReadPermissions ALL = new RecordReadPermissions(true, _ -> true);
+  private static final RecordReadPermissions NONE = new RecordReadPermissions(false, _ -> false);
+
+  static RecordReadPermissions of(RecordSubjectId node, TrustedFabricView view) {
+    var own = view.nodeGrant(node);
+    if (own == null) {
+      return NONE;
+    }
+    return own.isEdge()
+        ? new RecordReadPermissions(false, scope -> mayRead(node, own, scope, view))
+        : ALL;
+  }
+
+  public boolean covers(ReplicationScope scope) {
+    return all || scopes.test(scope);
+  }
+
+  private static boolean mayRead(
+      RecordSubjectId node, NodeGrant own, ReplicationScope scope, TrustedFabricView view) {
+    return switch (scope) {
+      case ReplicationScope.Fabric() -> true;
+      case ReplicationScope.Site(var site) -> own.site().equals(site);
+      case ReplicationScope.OfCommunity(var name) -> own.communities().contains(name);
+      case ReplicationScope.ClusterSet _,
+          ReplicationScope.OfMemberCluster _,
+          ReplicationScope.OfExports _ ->
+          view.clusterSetRules().edgeMayRead(own, scope);
+      case ReplicationScope.OfService _ -> scope.isServiceShard();
+      case ReplicationScope.OfNode(var other) ->
+          other.equals(node)
+              || own.backbone().contains(other)
+              || sharesSiteOrCommunity(own, other, view)
+              || isConnector(other, view)
+              || isSeparateAuthority(other, view);
+    };
+  }
+
+  /**
+   * Returns whether the other node shares a site or Community with this grant. Both the other
+   * node's grant and the Community records are checked, because an edge does not store all
+   * Communities of its peers.
+   */
+  private static boolean sharesSiteOrCommunity(
+      NodeGrant own, RecordSubjectId other, TrustedFabricView view) {
+    var grant = view.nodeGrant(other);
+    return (grant != null
+            && (grant.site().equals(own.site())
+                || !Collections.disjoint(grant.communities(), own.communities())))
+        || own.communities().stream().anyMatch(name -> lists(name, other, view));
+  }
+
+  private static boolean lists(String community, RecordSubjectId node, TrustedFabricView view) {
+    var record = view.communities().get(community);
+    return record != null && record.payload().members().contains(node);
+  }
+
+  /**
+   * Returns whether the node runs the authority although no connector does. Edges need the grant of
+   * such a node to send it reports and to answer its queries. They first receive that grant when
+   * they enroll.
+   */
+  static boolean isSeparateAuthority(RecordSubjectId node, TrustedFabricView view) {
+    var settings = view.fabricSettings();
+    return settings != null
+        && hasAuthority(node, view)
+        && settings.connectors().keySet().stream()
+            .noneMatch(connector -> hasAuthority(connector, view));
+  }
+
+  private static boolean hasAuthority(RecordSubjectId node, TrustedFabricView view) {
+    var grant = view.nodeGrant(node);
+    return grant != null && grant.hasAuthority();
+  }
+
+  private static boolean isConnector(RecordSubjectId node, TrustedFabricView view) {
+    var settings = view.fabricSettings();
+    return settings != null && settings.connectors().containsKey(node);
+  }
+}

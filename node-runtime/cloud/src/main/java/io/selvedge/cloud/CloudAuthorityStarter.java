@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.cloud;
+
+import com.typesafe.config.Config;
+import io.selvedge.authority.CloudAuthority;
+import io.selvedge.authority.ClusterSetRecordLookup;
+import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.files.RecordSigningKeyFile;
+import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.enrollment.CertificateLifetime;
+import io.selvedge.enrollment.CertificateRenewer;
+import io.selvedge.enrollment.ClusterSetTokenManager;
+import io.selvedge.enrollment.ServiceAccountJoinSettings;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.kube.imports.KubeServiceImportWriter;
+import io.selvedge.kube.imports.ServiceExportStatusWriter;
+import io.selvedge.kube.operator.ClusterSetTokenClient;
+import io.selvedge.kube.operator.Operator;
+import io.selvedge.kube.operator.OperatorObjectCache;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.EmbeddedAuthority;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.replication.trust.TrustedFabricView;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+
+/**
+ * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its
+ * class path loads the provider as a Java service.
+ */
+public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
+  @Override
+  public EmbeddedAuthority open(NodeSettings node, EmbeddedAuthority.AuthorityDependencies host)
+      throws IOException {
+    var settings = AuthoritySettings.of(node);
+    var tokens = ServiceAccountJoinSettings.of(node, settings.directories());
+    var lifetime =
+        new CertificateLifetime(node.all().getDuration("authority.certificate-lifetime"));
+    requireTrustedKey(settings.key(), host.view().get());
+    var cluster = settings.directories() == null ? null : settings.directories().cluster();
+    var objects = new OperatorObjectCache();
+    var exports =
+        cluster != null && cluster.kinds().contains(IntentObjectKind.SERVICE_EXPORT)
+            ? new ServiceExportStatusWriter(cluster.access())
+            : null;
+    var authority =
+        CloudAuthority.open(
+            parts(node, settings, host),
+            new ClusterSetRecordLookup(host.view(), host.records()),
+            host.publish(),
+            exports == null ? objects : objects.andThen(exports));
+    authority.runInBackground(
+        "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
+    var sockets = node.all().getString("authority.console-sockets");
+    if (!sockets.isEmpty()) {
+      authority.shareConsole(Path.of(sockets));
+    }
+    if (cluster != null) {
+      authority.runInBackground(
+          "operator",
+          new Operator(
+                  cluster.access(), objects, new OperatorCloudNodeAccess(authority, host, tokens))
+              .loop());
+    }
+    var directories = settings.directories();
+    if (directories != null) {
+      var writer = cluster == null ? null : new KubeServiceImportWriter(cluster.access());
+      authority.runInBackground(
+          "global-services",
+          new GlobalServiceSyncLoop(authority, host, node.dns(), writer, exports));
+      var enrollment =
+          TokenJoinServer.enrollment(
+              new AuthorityDirectory(directories.state()), directories.intent(), host);
+      authority.runInBackground(
+          "revocations", new GossipedRevocationImportLoop(enrollment, host.view()));
+      authority.runInBackground(
+          "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
+      var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);
+      authority.setOfflineEdgeRevoker((offline, reached) ->
+          revoker.update(
+              Objects.requireNonNull(authority.intent()).revokeAfterOffline(),
+              host.view().get(),
+              offline,
+              reached));
+      var kubernetes =
+          cluster == null ? null : new ClusterSetTokenClient(cluster.access(), objects.tokens());
+      var tokenFile = node.all().getString("authority.cluster-token-file");
+      if (kubernetes != null || !tokenFile.isEmpty()) {
+        authority.runInBackground(
+            "cluster-join", ClusterSetJoinLoop.of(enrollment, tokenFile, kubernetes));
+      }
+      if (kubernetes != null) {
+        authority.runInBackground(
+            "cluster-objects",
+            new ClusterObjectUpdateLoop(
+                    enrollment,
+                    authority,
+                    host,
+                    kubernetes,
+                    TokenJoinServer.port(node),
+                    new ClusterSetTokenReconciler(
+                        new ClusterSetTokenManager(enrollment.authority())))
+                .loop());
+      }
+    }
+    if (settings.directories() != null) {
+      var renewer =
+          new CertificateRenewer(
+              new AuthorityDirectory(settings.directories().state()),
+              lifetime,
+              host.renewalSender(),
+              node.enrollment());
+      authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
+    }
+    return authority;
+  }
+
+  private static CloudAuthority.Parameters parts(
+      NodeSettings node, AuthoritySettings settings, EmbeddedAuthority.AuthorityDependencies host)
+      throws IOException {
+    var own = host.identity().grant();
+    var cloud = new CloudNodeLookup(host.view());
+    var names = cloud.names();
+    names.add(own.name());
+    return new CloudAuthority.Parameters(
+        host.identity().subject().cluster(),
+        own.name(),
+        names,
+        settings.key(),
+        settings.journal(),
+        new CloudAuthority.ApiParameters(
+            own.fabricAddress(),
+            node.apiPort(),
+            TlsStores.in(node.enrollment()),
+            cloud::isCloudNode,
+            host.lastSeen(),
+            host.diagnostics()),
+        settings.directories(),
+        peers(node.all().getConfig("bootstrap"), cloud),
+        settings.retention());
+  }
+
+  private static CloudNodeDiscoverySources peers(Config settings, CloudNodeLookup cloud) {
+    var serviceAccount = Path.of(settings.getString("service-account"));
+    try {
+      return new CloudNodeDiscoverySources(
+          cloud::hostAddresses,
+          settings.getStringList("contact-points").stream().map(IpAddress::parse).toList(),
+          serviceAccount,
+          Files.isDirectory(serviceAccount) ? settings.getString("pod-selector") : "");
+    } catch (IllegalArgumentException invalid) {
+      throw new IllegalArgumentException(
+          "selvedge.node.bootstrap.contact-points must be a list of fabric addresses: "
+              + invalid.getMessage(),
+          invalid);
+    }
+  }
+
+  /**
+   * Checks that the fabric trusts the authority key in the given file. Records signed with any
+   * other key would appear to be published, but every node would ignore them.
+   */
+  private static void requireTrustedKey(Path file, TrustedFabricView view) throws IOException {
+    if (Files.exists(file)) {
+      var key = RecordSigningKeyFile.read(file).key();
+      if (!view.isAuthority(key) || view.isRevoked(key)) {
+        throw new IOException(
+            ("%s contains the key %.8s, which the nodes do not trust as an authority key, at least"
+                    + " not yet: replace it with the authority key from the cloud node that"
+                    + " publishes the records")
+                .formatted(file, key));
+      }
+    }
+  }
+}

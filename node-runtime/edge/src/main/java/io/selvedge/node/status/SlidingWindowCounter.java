@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.status;
+
+import java.time.Duration;
+import java.util.TreeMap;
+
+/** Sums up the growth of a counter during a recent period, to the minute. Not thread-safe. */
+public final class SlidingWindowCounter {
+  private final Duration period;
+  private final TreeMap<Long, Long> byMinute = new TreeMap<>();
+  private long last = Long.MAX_VALUE;
+
+  public SlidingWindowCounter(Duration period) {
+    this.period = period;
+  }
+
+  /** Records a reading of the counter. The first reading, and one after a reset, add nothing. */
+  public void add(long counter, long nowMillis) {
+    if (counter > last) {
+      byMinute.merge(nowMillis / 60_000, counter - last, Long::sum);
+    }
+    last = counter;
+    byMinute.headMap(nowMillis / 60_000 - period.toMinutes()).clear();
+  }
+
+  public long sum() {
+    return byMinute.values().stream().mapToLong(Long::longValue).sum();
+  }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.diagnostics;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.selvedge.model.Bytes;
+import io.selvedge.model.IpAddress;
+import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.SlidingWindowCounter;
+import io.selvedge.node.testing.SmallFabric;
+import io.selvedge.replication.record.SignedEnvelope;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+
+class NodeStatisticsCollectorTest {
+  private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 2);
+  private final Map<IpAddress, NodeStatisticsCollector> nodes = new ConcurrentHashMap<>();
+  private final List<Bytes> sentByEdge = new CopyOnWriteArrayList<>();
+  private final NodeStatusRegistry edgeStatus = new NodeStatusRegistry();
+  private final NodeStatisticsCollector cloud = node(0, new NodeStatusRegistry());
+  private final NodeStatisticsCollector edge = node(1, edgeStatus);
+
+  @Test
+  void healthyEdgeSendsOneSmallDatagramHoweverOftenTheConsoleReads() {
+    await().until(() -> statistics().measuredAt() != null);
+    assertThat(cloud.refresh(fabric.address(1))).isFalse();
+
+    assertThat(statistics().measured().version()).isNotEmpty();
+    assertThat(sentByEdge).singleElement().matches(datagram -> datagram.size() < 300);
+  }
+
+  @Test
+  void sendsNoDropsFromBeforeItsStart() {
+    edgeStatus.setPolicyDrops(() -> Map.of("ingress", 70L));
+
+    await().until(() -> statistics().measuredAt() != null);
+
+    assertThat(statistics().measured().policyDrops()).isZero();
+  }
+
+  @Test
+  void answersNoOtherEdge() {
+    node(2, new NodeStatusRegistry()).refresh(fabric.address(1));
+
+    await().during(Duration.ofMillis(500)).until(sentByEdge::isEmpty);
+  }
+
+  @Test
+  void ignoresUnrequestedAndMalformedRepliesAndLeavesReportsAlone() {
+    cloud.sendWith((_, _) -> {});
+    assertThat(cloud.accept(fabric.address(1), bytes("{\"version\": \"9\"}"))).isTrue();
+    cloud.refresh(fabric.address(1));
+    assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": ["))).isTrue();
+
+    assertThat(statistics().measuredAt()).isNull();
+    assertThat(
+            edge.accept(
+                fabric.address(0),
+                SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(0), bytes("?"))))
+        .isFalse();
+  }
+
+  @Test
+  void countsOnlyTunnelDevices() {
+    assertThat(
+            NodeStatisticsCollector.tunnelBytes(
+                """
+                Inter-|   Receive
+                  eth0: 900 9 0 0 0 0 0 0 900 9 0 0 0 0 0 0
+                ipsec0:12345678 9 0 0 0 0 0 0 20 9 0 0 0 0 0 0
+                ipsec1: 1 9 0 0 0 0 0 0 300 9 0 0 0 0 0 0
+                ipsec-forward: 7 9 0 0 0 0 0 0 7 9 0 0 0 0 0 0
+                """))
+        .isEqualTo(12_345_999);
+  }
+
+  @Test
+  void sumsRecentGrowthAcrossResetOfTheCounter() {
+    var sum = new SlidingWindowCounter(Duration.ofMinutes(10));
+    sum.add(500, 0);
+    sum.add(510, 60_000);
+    sum.add(0, 120_000);
+    sum.add(3, 300_000);
+    assertThat(sum.sum()).isEqualTo(13);
+
+    sum.add(3, 720_000);
+    assertThat(sum.sum()).isEqualTo(3);
+  }
+
+  private NodeStatistics statistics() {
+    return Objects.requireNonNull(cloud.all(fabric.view()).nodes().get("node1"));
+  }
+
+  private static Bytes bytes(String text) {
+    return Bytes.of(text.getBytes(UTF_8));
+  }
+
+  private NodeStatisticsCollector node(int node, NodeStatusRegistry status) {
+    var plan = fabric.plan(node);
+    status.publish(new NodeStatusRegistry.ViewAndPlan(fabric.view(), plan));
+    status.publish(new NodeStatusRegistry.LastReconcileResult(plan, true));
+    var exchange = new NodeStatisticsCollector(status);
+    exchange.sendWith((to, datagram) -> {
+      if (node == 1) {
+        sentByEdge.add(datagram);
+      }
+      var receiver = nodes.get(to);
+      if (receiver != null) {
+        receiver.accept(fabric.address(node), datagram);
+      }
+    });
+    nodes.put(fabric.address(node), exchange);
+    return exchange;
+  }
+}
