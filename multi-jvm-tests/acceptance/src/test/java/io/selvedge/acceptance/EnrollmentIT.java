@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.join.Invitation;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
@@ -241,8 +241,8 @@ class EnrollmentIT {
 
   /** Returns a copy of the invitation token with a different node name. */
   private static String withNodeName(String token, String node) {
-    var real = Invitation.parse(token);
-    return new Invitation(
+    var real = NodeInvitation.parse(token);
+    return new NodeInvitation(
             node,
             real.fabric(),
             real.addresses(),
@@ -262,7 +262,7 @@ class EnrollmentIT {
     if (expected == ExitCode.DONE) {
       assertThat(join(token, ExitCode.FAILED, at)).contains("is already enrolled");
       Files.delete(at.resolveSibling("node.conf"));
-      var secretHash = Sha256.of(Invitation.parse(token).secret()).hex();
+      var secretHash = Sha256.of(NodeInvitation.parse(token).secret()).hex();
       Files.writeString(at.resolve("invitation"), secretHash);
       assertThat(join(token, expected, at))
           .as("a join that was interrupted before writing node.conf is resumed")

@@ -17,7 +17,7 @@ public final class ImpostorClient {
   public static void joinAs(JoinServerInfo endpoint, String node, String token, Path directory)
       throws IOException {
     var joining =
-        new InvitationJoinProcedure(
+        new NodeInvitationJoiner(
             endpoint.invitationFor(
                 node, Instant.MAX, Bytes.of(token.getBytes(StandardCharsets.UTF_8))),
             directory);

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.selvedge.cli.Selvedge;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.join.Invitation;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordPublicKey;
@@ -424,7 +424,7 @@ class InstallCommandsIT {
       var key = RecordPublicKey.ofHex("58" + "66".repeat(31));
       var expiry = Instant.parse("2100-01-01T00:00:00Z");
       return new ClusterSetToken(
-              new Invitation(
+              new NodeInvitation(
                   "shanghai",
                   "hangzhou",
                   List.of("192.0.2.1:7949"),

@@ -8,7 +8,7 @@ import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeGrantWaiter;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
@@ -111,7 +111,7 @@ final class StandaloneAuthority implements AutoCloseable {
                 List.of());
     invitationIssuer =
         new InvitationIssuer(
-            new NodeEnrollment(state, state.path(), grantIssuer),
+            new NodeEnrollmentAdmin(state, state.path(), grantIssuer),
             List.of("127.0.0.1:" + port),
             identity.grant().ikeKey());
   }
@@ -127,7 +127,7 @@ final class StandaloneAuthority implements AutoCloseable {
     AtomicFile.write(directory.resolve("intent/all.yaml"), manifests);
     var offline =
         new OfflineNodeGrantIssuer(JournalSettings.parse("h2", "", state.path()), new TreeSet<>());
-    new NodeEnrollment(state, directory.resolve("intent"), offline)
+    new NodeEnrollmentAdmin(state, directory.resolve("intent"), offline)
         .enroll(new TreeMap<>(Map.of("node0", directory.resolve("node0"))));
     return state;
   }

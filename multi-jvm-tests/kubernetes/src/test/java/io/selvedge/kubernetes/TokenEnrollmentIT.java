@@ -8,9 +8,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ImpostorClient;
-import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.join.NodeInvitationJoiner;
 import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -159,7 +159,7 @@ class TokenEnrollmentIT {
     join(tokenOf("node4"), "stolen");
     issuer.enrollment().revoke("node4");
     assertRejected(tokenOf("node4"), "node4 was revoked");
-    new InvitationJoinProcedure(
+    new NodeInvitationJoiner(
             issuer.invite("node4", Duration.ofHours(1), Instant.now()), directory.resolve("spare"))
         .join();
     assertRejected(tokenOf("node4"), "node4 was revoked");

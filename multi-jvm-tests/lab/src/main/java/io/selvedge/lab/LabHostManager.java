@@ -7,7 +7,7 @@ import io.selvedge.apply.ManifestRollout;
 import io.selvedge.apply.ManifestRolloutObserver;
 import io.selvedge.apply.ProposedManifestChange;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.intent.directory.ManifestChange;
 import java.io.IOException;
@@ -127,7 +127,7 @@ final class LabHostManager {
     lab.links().remove(name);
     lab.powerOff(node);
     var authority = lab.fabric().authority();
-    new NodeEnrollment(
+    new NodeEnrollmentAdmin(
             new AuthorityDirectory(paths.authority(authority)),
             paths.intent(),
             new OnlineNodeGrantWaiter(paths.data(authority), REVOKE_TIMEOUT))

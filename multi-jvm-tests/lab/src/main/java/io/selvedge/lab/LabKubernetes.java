@@ -5,7 +5,7 @@ package io.selvedge.lab;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.manifest.UnvalidatedManifestObject;
 import io.selvedge.lab.kubernetes.ControlPlaneCommands;
@@ -157,7 +157,7 @@ final class LabKubernetes {
             .formatted(lab.host(authority).address()),
         StandardOpenOption.APPEND);
     var enrollment =
-        new NodeEnrollment(
+        new NodeEnrollmentAdmin(
             new AuthorityDirectory(paths.authority(authority)),
             paths.intent(),
             new OfflineNodeGrantIssuer(paths.journal(authority), new TreeSet<>()));

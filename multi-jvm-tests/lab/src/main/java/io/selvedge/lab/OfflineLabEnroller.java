@@ -3,7 +3,7 @@
 package io.selvedge.lab;
 
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.intent.IntentLoadResult;
@@ -52,7 +52,8 @@ final class OfflineLabEnroller {
               paths.authority(authorityNode), root.signer(), intent.fabric().cluster(), random);
       var grantIssuer =
           new OfflineNodeGrantIssuer(paths.journal(authorityNode), underlay(topology));
-      var enrolled = new NodeEnrollment(authority, paths.intent(), grantIssuer).enroll(directories);
+      var enrolled =
+          new NodeEnrollmentAdmin(authority, paths.intent(), grantIssuer).enroll(directories);
       if (!enrolled.problems().isEmpty()) {
         throw toException(enrolled.problems());
       }
@@ -103,7 +104,7 @@ final class OfflineLabEnroller {
   }
 
   private static LabFabricDescription fabric(
-      String authorityNode, Intent intent, NodeEnrollment.EnrollmentResult enrolled) {
+      String authorityNode, Intent intent, NodeEnrollmentAdmin.EnrollmentResult enrolled) {
     var members = new TreeMap<String, LabFabricDescription.Member>();
     for (var grant : enrolled.grants()) {
       members.put(grant.name(), member(intent, grant));

@@ -7,7 +7,7 @@ import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.node.settings.NodeIdentity;
@@ -45,20 +45,20 @@ final class CloudNodeOptions {
     return new OnlineNodeGrantWaiter(settings.dataDir(), TIMEOUT);
   }
 
-  NodeEnrollment enrollment() {
+  NodeEnrollmentAdmin enrollment() {
     return enrollment(manifests.location());
   }
 
-  static NodeEnrollment enrollment(LocalAuthorityPaths location) {
+  static NodeEnrollmentAdmin enrollment(LocalAuthorityPaths location) {
     var directories = location.directories();
-    return new NodeEnrollment(
+    return new NodeEnrollmentAdmin(
         AuthorityDirectory.of(directories),
         directories.intent(),
         runningAuthority(location.node()));
   }
 
   /** Waits until the node has opened the join port for a new invitation, or prints a warning. */
-  static void awaitJoinPort(NodeEnrollment enrollment, PrintWriter err)
+  static void awaitJoinPort(NodeEnrollmentAdmin enrollment, PrintWriter err)
       throws IOException, InterruptedException {
     var poller = new ProgressPoller(Duration.ofMillis(100), Duration.ofSeconds(10));
     while (!enrollment.authority().invitations().isServed()) {
@@ -79,7 +79,7 @@ final class CloudNodeOptions {
    * @param invitee who connects to the addresses, for the error message
    */
   static InvitationIssuer issuer(
-      NodeSettings node, NodeEnrollment enrollment, List<String> hosts, String invitee)
+      NodeSettings node, NodeEnrollmentAdmin enrollment, List<String> hosts, String invitee)
       throws IOException {
     var reachable =
         hosts.isEmpty() ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent()) : hosts;

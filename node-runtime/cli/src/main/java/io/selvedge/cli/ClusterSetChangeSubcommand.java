@@ -6,7 +6,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.ClusterSetJoiner;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import java.io.IOException;
 import java.time.InstantSource;
 import picocli.CommandLine.Mixin;
@@ -21,7 +21,7 @@ abstract class ClusterSetChangeSubcommand extends ClusterSetSubcommand {
     dryRun.report(output.isStructured() ? err() : out(), action);
   }
 
-  void leave(NodeEnrollment enrollment) throws IOException {
+  void leave(NodeEnrollmentAdmin enrollment) throws IOException {
     var self = enrollment.authority().fabric();
     var host = enrollment.authority().clusterSetState().host();
     if (dryRun.isSet() && host != null && !host.left()) {

@@ -10,7 +10,7 @@ import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetTokenManager;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.directory.ManifestChange;
 import io.selvedge.model.ClusterCidrTranslation;
@@ -79,7 +79,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
   private boolean translate;
 
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment)
       throws IOException, InterruptedException {
     var invitations = new ClusterSetTokenManager(enrollment.authority());
     var validity = valid == null ? null : DurationArgument.parse(valid);
@@ -120,7 +120,7 @@ final class ClusterSetInviteCommand extends ClusterSetChangeSubcommand {
   }
 
   /** Adds the Cluster to a directory of manifests, or waits for it to arrive from Kubernetes. */
-  private void declare(LocalAuthorityPaths location, NodeEnrollment enrollment)
+  private void declare(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment)
       throws IOException, InterruptedException {
     IoSupplier<Boolean> declared =
         () -> {

@@ -5,7 +5,7 @@ package io.selvedge.cli;
 import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.ClusterSetJoiner;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.join.ClusterSetToken;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,7 @@ final class ClusterSetJoinCommand extends ClusterSetChangeSubcommand {
   private String text = "";
 
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     var token =
         ClusterSetToken.parse(
             text.equals("-")

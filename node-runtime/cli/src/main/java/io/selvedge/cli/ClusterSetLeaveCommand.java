@@ -3,7 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.apply.LocalAuthorityPaths;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
     footer = {"  selvedge cluster leave"})
 final class ClusterSetLeaveCommand extends ClusterSetChangeSubcommand {
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     leave(enrollment);
   }
 }

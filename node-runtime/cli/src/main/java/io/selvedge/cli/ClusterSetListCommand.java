@@ -10,7 +10,7 @@ import io.selvedge.cli.support.TextTable;
 import io.selvedge.cli.support.WatchOption;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.explain.TranslatedPodCidr;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.EnumNames;
@@ -60,7 +60,7 @@ final class ClusterSetListCommand extends ClusterSetSubcommand {
   @Mixin private WatchOption watch;
 
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     watch.run(spec, output, out -> list(out, inventory(location, enrollment).values()));
   }
 

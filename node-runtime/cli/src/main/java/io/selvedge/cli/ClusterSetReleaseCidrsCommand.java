@@ -6,7 +6,7 @@ import io.selvedge.apply.LocalAuthorityPaths;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -32,8 +32,8 @@ final class ClusterSetReleaseCidrsCommand extends ClusterSetChangeSubcommand {
   private @Nullable String name;
 
   /** Returns the changed state, and stores it unless this is a dry run. */
-  private ClusterSetState update(NodeEnrollment enrollment, UnaryOperator<ClusterSetState> change)
-      throws IOException {
+  private ClusterSetState update(
+      NodeEnrollmentAdmin enrollment, UnaryOperator<ClusterSetState> change) throws IOException {
     var store = enrollment.authority().clusterSet();
     return dryRun.isSet() ? change.apply(store.read().state()) : store.update(change::apply);
   }
@@ -48,7 +48,7 @@ final class ClusterSetReleaseCidrsCommand extends ClusterSetChangeSubcommand {
   }
 
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     var self = enrollment.authority().fabric();
     var store = enrollment.authority().clusterSet();
     var cluster = name;

@@ -7,7 +7,7 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.ClusterSetTokenManager;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import java.io.IOException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,7 @@ final class ClusterSetRemoveCommand extends ClusterSetChangeSubcommand {
   }
 
   @Override
-  void run(LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+  void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     var self = enrollment.authority().fabric();
     var state = enrollment.authority().clusterSetState();
     var host = state.isMember() ? state.host() : null;

@@ -11,7 +11,7 @@ import io.selvedge.cli.support.OutputOption;
 import io.selvedge.enrollment.ClusterSetInventory;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.join.JoinRejectedException;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -30,7 +30,7 @@ abstract class ClusterSetSubcommand extends CliCommand {
   @Mixin ManifestSourceOptions source;
   @Mixin OutputOption output;
 
-  abstract void run(LocalAuthorityPaths location, NodeEnrollment enrollment)
+  abstract void run(LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment)
       throws IOException, InterruptedException;
 
   @Override
@@ -47,7 +47,7 @@ abstract class ClusterSetSubcommand extends CliCommand {
   }
 
   static SortedMap<String, ClusterSetInventoryEntry> inventory(
-      LocalAuthorityPaths location, NodeEnrollment enrollment) throws IOException {
+      LocalAuthorityPaths location, NodeEnrollmentAdmin enrollment) throws IOException {
     return ClusterSetInventory.read(
         enrollment,
         CloudNodeOptions.runningAuthority(location.node()).storedRecords(),

@@ -8,7 +8,7 @@ import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeGrantWaiter;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.OnlineNodeGrantWaiter;
@@ -107,7 +107,7 @@ final class EnrollNodeCommand extends CliCommand {
         from == null
             ? new OfflineNodeGrantIssuer(settings, HostCidrsInUse.read())
             : new OnlineNodeGrantWaiter(from, TIMEOUT);
-    var enrollment = new NodeEnrollment(new AuthorityDirectory(authority), manifests, issuer);
+    var enrollment = new NodeEnrollmentAdmin(new AuthorityDirectory(authority), manifests, issuer);
     var directories = directories(enrollment);
     if (directories.isEmpty()) {
       out().printf("all nodes declared in %s are already registered%n", manifests);
@@ -126,7 +126,7 @@ final class EnrollNodeCommand extends CliCommand {
     return 0;
   }
 
-  private SortedMap<String, Path> directories(NodeEnrollment enrollment) throws IOException {
+  private SortedMap<String, Path> directories(NodeEnrollmentAdmin enrollment) throws IOException {
     var registered =
         new NodeKeyRegistrationStore(new AuthorityDirectory(authority).registrations());
     var selected =
@@ -145,7 +145,7 @@ final class EnrollNodeCommand extends CliCommand {
    * resumes.
    */
   private boolean isIncomplete(String name) {
-    return NodeEnrollment.isIncomplete(outputDir.resolve(name));
+    return NodeEnrollmentAdmin.isIncomplete(outputDir.resolve(name));
   }
 
   private String journal() {

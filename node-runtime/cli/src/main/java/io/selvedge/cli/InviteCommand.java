@@ -11,9 +11,9 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.Terminal;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.InvitationState;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
-import io.selvedge.join.Invitation;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -115,7 +115,7 @@ final class InviteCommand extends CliCommand {
     return (allJoined ? ExitCode.DONE : ExitCode.FAILED).code();
   }
 
-  private int preview(NodeSettings settings, NodeEnrollment enrollment) throws IOException {
+  private int preview(NodeSettings settings, NodeEnrollmentAdmin enrollment) throws IOException {
     var nodes = String.join(", ", names);
     if (tokens) {
       enrollment.requireDeclared(enrollment.effectiveIntent(), Set.copyOf(names));
@@ -128,7 +128,7 @@ final class InviteCommand extends CliCommand {
     return dryRun.report(out(), "would invite %s for %s".formatted(nodes, valid));
   }
 
-  private int printTokenJoinCommand(NodeSettings settings, NodeEnrollment enrollment)
+  private int printTokenJoinCommand(NodeSettings settings, NodeEnrollmentAdmin enrollment)
       throws IOException {
 
     var tokenSettings =
@@ -160,16 +160,16 @@ final class InviteCommand extends CliCommand {
     return ExitCode.DONE.code();
   }
 
-  private InvitationIssuer issuer(NodeSettings settings, NodeEnrollment enrollment)
+  private InvitationIssuer issuer(NodeSettings settings, NodeEnrollmentAdmin enrollment)
       throws IOException {
     return CloudNodeOptions.issuer(settings, enrollment, addresses, "new nodes");
   }
 
-  private void invite(NodeSettings settings, NodeEnrollment enrollment)
+  private void invite(NodeSettings settings, NodeEnrollmentAdmin enrollment)
       throws IOException, InterruptedException {
     var issuer = issuer(settings, enrollment);
     var time = DurationArgument.parse(valid);
-    var invitations = new ArrayList<Invitation>();
+    var invitations = new ArrayList<NodeInvitation>();
     for (var name : names) {
       issuer.requireInvitable(name, time, Instant.now());
     }

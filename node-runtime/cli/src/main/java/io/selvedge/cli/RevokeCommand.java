@@ -13,7 +13,7 @@ import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeInventory;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
@@ -129,7 +129,8 @@ final class RevokeCommand extends CliCommand {
     }
   }
 
-  private int prepare(Path file, NodeEnrollment enrollment, List<SignedRecord> records, String name)
+  private int prepare(
+      Path file, NodeEnrollmentAdmin enrollment, List<SignedRecord> records, String name)
       throws IOException {
     var keys =
         new NodeKeyRegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
@@ -159,7 +160,7 @@ final class RevokeCommand extends CliCommand {
 
   /** Returns the revocation of a key, or null if the key has no grant. */
   private static @Nullable SignedRecord sign(
-      NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
+      NodeEnrollmentAdmin enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
       throws IOException {
     for (var record : records) {
       var grant = grantIn(record);
@@ -176,7 +177,10 @@ final class RevokeCommand extends CliCommand {
    * minutes.
    */
   private void publishNow(
-      NodeEnrollment enrollment, List<SignedRecord> records, String name, RecordPublicKey key) {
+      NodeEnrollmentAdmin enrollment,
+      List<SignedRecord> records,
+      String name,
+      RecordPublicKey key) {
     try {
       var revocation = sign(enrollment, records, name, key);
       if (revocation != null) {
@@ -200,7 +204,7 @@ final class RevokeCommand extends CliCommand {
   /**
    * Searches the grants first, because reading the manifests of a large fabric takes many seconds.
    */
-  private Target findNode(NodeEnrollment enrollment, List<SignedRecord> records)
+  private Target findNode(NodeEnrollmentAdmin enrollment, List<SignedRecord> records)
       throws IOException {
     for (var record : records) {
       var grant = grantIn(record);

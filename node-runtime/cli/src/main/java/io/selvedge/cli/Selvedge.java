@@ -4,8 +4,8 @@ package io.selvedge.cli;
 
 import io.selvedge.cli.connectivity.ConnectivityCommand;
 import io.selvedge.cli.install.InstallCommand;
-import io.selvedge.cli.install.PodRolloutCommand;
 import io.selvedge.cli.install.RollbackCommand;
+import io.selvedge.cli.install.RolloutStatusCommand;
 import io.selvedge.cli.install.UninstallCommand;
 import io.selvedge.cli.install.UpgradeCommand;
 import io.selvedge.cli.kube.KubernetesOptions;
@@ -202,7 +202,7 @@ public final class Selvedge {
       case "backup" -> new PodBackupCommand.Backup();
       case "restore" -> new PodBackupCommand.Restore();
       case "rollback" -> new RollbackCommand();
-      case "rollout" -> new PodRolloutCommand();
+      case "rollout" -> new RolloutStatusCommand();
       case "support-bundle" -> new FabricSupportBundleCommand();
       default -> throw LazySubcommands.unknown(name);
     };

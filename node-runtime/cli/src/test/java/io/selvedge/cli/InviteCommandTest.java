@@ -14,7 +14,7 @@ import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.JoinHttpsServer;
 import io.selvedge.enrollment.ServiceAccountJoinValidator;
-import io.selvedge.join.Invitation;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeIdentity;
@@ -155,7 +155,7 @@ class InviteCommandTest {
     var invite = new FutureTask<>(() -> execute(output, line));
     var thread = Thread.ofVirtual().start(invite);
     try {
-      assertThat(Invitation.parse(token(output, invite)).addresses())
+      assertThat(NodeInvitation.parse(token(output, invite)).addresses())
           .containsExactly("[2001:db8::1]:7949", "127.0.0.1:" + port);
     } finally {
       thread.interrupt();

@@ -18,8 +18,8 @@ import io.selvedge.driver.pods.CriParsers;
 import io.selvedge.explain.ConnectivityExplainer;
 import io.selvedge.explain.ConnectivityExplainerInputs;
 import io.selvedge.intent.manifest.ManifestReader;
-import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.diagnostics.AnswerParsers;
@@ -84,7 +84,7 @@ enum FuzzTarget {
   JOIN(
       in -> CertificateRequest.read(JoinRequest.parse(text(in)).certificateRequest()),
       IllegalArgumentException.class),
-  INVITATION(in -> Invitation.parse(text(in)), IllegalArgumentException.class),
+  INVITATION(in -> NodeInvitation.parse(text(in)), IllegalArgumentException.class),
   RECORD_KEY(in -> RecordKeyPair.fromPem(text(in)), IllegalArgumentException.class),
   CERTIFICATE(
       in -> CertificateAuthority.fromPem(Fixtures.CA_KEY, text(in)),

@@ -7,7 +7,7 @@ import io.selvedge.enrollment.ClusterSetInventory;
 import io.selvedge.enrollment.ClusterSetInventoryEntry;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.enrollment.InvitationIssuer;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.kube.control.ControlLoop;
 import io.selvedge.kube.control.ControlLoopClock;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * status writer.
  */
 record ClusterObjectUpdateLoop(
-    NodeEnrollment enrollment,
+    NodeEnrollmentAdmin enrollment,
     CloudAuthority authority,
     EmbeddedAuthority.AuthorityDependencies host,
     ClusterSetTokenClient kubernetes,

@@ -3,7 +3,7 @@
 package io.selvedge.cloud;
 
 import io.selvedge.enrollment.ClusterSetJoiner;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
@@ -55,7 +55,7 @@ final class ClusterSetJoinLoop implements Runnable {
 
   /** Creates the loop for a token file or, if the file name is empty, for the Fabric's Secret. */
   static ClusterSetJoinLoop of(
-      NodeEnrollment enrollment, String file, @Nullable ClusterSetTokenClient kubernetes) {
+      NodeEnrollmentAdmin enrollment, String file, @Nullable ClusterSetTokenClient kubernetes) {
     return new ClusterSetJoinLoop(
         new ClusterSetJoiner(enrollment, InstantSource.system()),
         file.isEmpty() && kubernetes != null ? kubernetes::memberToken : () -> read(Path.of(file)));

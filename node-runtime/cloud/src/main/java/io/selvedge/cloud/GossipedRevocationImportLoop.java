@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.trust.TrustedFabricView;
@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Adopts the prepared revocations that arrive by gossip. Runs until interrupted. */
-record GossipedRevocationImportLoop(NodeEnrollment enrollment, Supplier<TrustedFabricView> view)
-    implements Runnable {
+record GossipedRevocationImportLoop(
+    NodeEnrollmentAdmin enrollment, Supplier<TrustedFabricView> view) implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(GossipedRevocationImportLoop.class);
   private static final FailureReporter FAILURE =
       new FailureReporter("revocations", "check that the disk is writable and has free space");

@@ -4,7 +4,7 @@ package io.selvedge.cloud;
 
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -48,14 +48,15 @@ final class OfflineEdgeRevoker {
 
   private static final String LIMIT = "limit";
 
-  private final NodeEnrollment enrollment;
+  private final NodeEnrollmentAdmin enrollment;
   private final ActiveProblems problems;
   private final LongSupplier nanoTime;
   private final Path file;
   private long lastNanos;
   private Duration available = Duration.ZERO;
 
-  OfflineEdgeRevoker(NodeEnrollment enrollment, ActiveProblems problems, LongSupplier nanoTime) {
+  OfflineEdgeRevoker(
+      NodeEnrollmentAdmin enrollment, ActiveProblems problems, LongSupplier nanoTime) {
     this.enrollment = enrollment;
     this.problems = problems;
     this.nanoTime = nanoTime;

@@ -5,7 +5,7 @@ package io.selvedge.cloud;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.JoinHttpsServer;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.PendingInvitationCache;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.enrollment.ServiceAccountJoinValidator;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 record TokenJoinServer(
     @Nullable ServiceAccountJoinSettings settings,
-    NodeEnrollment enrollment,
+    NodeEnrollmentAdmin enrollment,
     NodeSettings node,
     EmbeddedAuthority.AuthorityDependencies host,
     Supplier<@Nullable Intent> intent)
@@ -94,14 +94,14 @@ record TokenJoinServer(
     return NodeSettings.port(node.all(), "authority.tokens.port");
   }
 
-  static NodeEnrollment enrollment(
+  static NodeEnrollmentAdmin enrollment(
       ServiceAccountJoinSettings settings, EmbeddedAuthority.AuthorityDependencies host) {
     return enrollment(settings.authority(), settings.authority().path(), host);
   }
 
-  static NodeEnrollment enrollment(
+  static NodeEnrollmentAdmin enrollment(
       AuthorityDirectory authority, Path manifests, EmbeddedAuthority.AuthorityDependencies host) {
-    return new NodeEnrollment(
+    return new NodeEnrollmentAdmin(
         authority, manifests, new InProcessNodeGrantWaiter(host.records(), host.identity().root()));
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Lists the clusters that this cluster knows, from its Cluster objects, tokens, joins and records.
  */
 public final class ClusterSetInventory {
-  private final NodeEnrollment enrollment;
+  private final NodeEnrollmentAdmin enrollment;
   private final ClusterSetTokenManager invitations;
   private final ClusterSetState state;
   private final Intent intent;
@@ -34,7 +34,7 @@ public final class ClusterSetInventory {
   private final List<RemoteClusterRoutes> routes;
 
   private ClusterSetInventory(
-      NodeEnrollment enrollment, Intent intent, TrustedFabricView view, Instant now)
+      NodeEnrollmentAdmin enrollment, Intent intent, TrustedFabricView view, Instant now)
       throws IOException {
     this.enrollment = enrollment;
     this.invitations = new ClusterSetTokenManager(enrollment.authority());
@@ -52,7 +52,7 @@ public final class ClusterSetInventory {
 
   /** Returns all known clusters by name, from the records that a cloud node stores on disk. */
   public static SortedMap<String, ClusterSetInventoryEntry> read(
-      NodeEnrollment enrollment, List<SignedRecord> stored, Instant now) throws IOException {
+      NodeEnrollmentAdmin enrollment, List<SignedRecord> stored, Instant now) throws IOException {
     return read(
         enrollment,
         enrollment.effectiveIntent(),
@@ -62,7 +62,7 @@ public final class ClusterSetInventory {
 
   /** Returns all known clusters by name, including this cluster. */
   public static SortedMap<String, ClusterSetInventoryEntry> read(
-      NodeEnrollment enrollment, Intent intent, TrustedFabricView view, Instant now)
+      NodeEnrollmentAdmin enrollment, Intent intent, TrustedFabricView view, Instant now)
       throws IOException {
     return new ClusterSetInventory(enrollment, intent, view, now).entries();
   }

@@ -36,12 +36,12 @@ import org.slf4j.LoggerFactory;
 final class ClusterSetJoinRegistrar {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSetJoinRegistrar.class);
 
-  private final NodeEnrollment enrollment;
+  private final NodeEnrollmentAdmin enrollment;
   private final AuthorityDirectory authority;
   private final ClusterSetTokenManager invitations;
   private final InstantSource clock;
 
-  ClusterSetJoinRegistrar(NodeEnrollment enrollment, InstantSource clock) {
+  ClusterSetJoinRegistrar(NodeEnrollmentAdmin enrollment, InstantSource clock) {
     this.enrollment = enrollment;
     this.authority = enrollment.authority();
     this.invitations = new ClusterSetTokenManager(authority);

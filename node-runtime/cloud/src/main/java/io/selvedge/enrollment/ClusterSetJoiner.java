@@ -38,7 +38,7 @@ import java.util.TreeSet;
  * repeated with the same token. A completed join is remembered, so that its token is never sent
  * again.
  */
-public record ClusterSetJoiner(NodeEnrollment enrollment, InstantSource clock) {
+public record ClusterSetJoiner(NodeEnrollmentAdmin enrollment, InstantSource clock) {
   /** The file with the hashes of the secrets of all tokens with which this cluster has joined. */
   private static final String USED_FILE = "used-cluster-tokens";
 

@@ -3,8 +3,8 @@
 package io.selvedge.enrollment;
 
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
-import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
@@ -29,7 +29,7 @@ import java.util.Set;
  * @param serverKey the public key with which the join listener authenticates itself
  */
 public record InvitationIssuer(
-    NodeEnrollment enrollment, List<String> joinAddresses, IkeKey serverKey) {
+    NodeEnrollmentAdmin enrollment, List<String> joinAddresses, IkeKey serverKey) {
   private static final int SECRET_BYTES = 16;
   private static final int MAX_RELAY_ADDRESSES = 8;
 
@@ -71,7 +71,7 @@ public record InvitationIssuer(
   }
 
   /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
-  public Invitation invite(String node, Duration validity, Instant now) throws IOException {
+  public NodeInvitation invite(String node, Duration validity, Instant now) throws IOException {
     requireInvitable(node, validity, now);
     var authority = enrollment.authority();
     var random = new byte[SECRET_BYTES];
@@ -87,11 +87,12 @@ public record InvitationIssuer(
    * needed. The same invitations are returned until they expire, even after a restart. Skips nodes
    * that an operator invited manually, and revoked nodes until {@link #readmit} is called.
    */
-  public List<Invitation> ensureInvited(Collection<String> nodes, Instant now) throws IOException {
+  public List<NodeInvitation> ensureInvited(Collection<String> nodes, Instant now)
+      throws IOException {
     var authority = enrollment.authority();
     var endpoint = endpoint();
     var key = authority.keyPem();
-    var invitations = new ArrayList<Invitation>();
+    var invitations = new ArrayList<NodeInvitation>();
     for (var node : nodes) {
       if (needsInvitation(node, now)) {
         try (var _ = authority.lock()) {
@@ -149,7 +150,7 @@ public record InvitationIssuer(
     return new JoinServerInfo(
         authority.fabric(),
         joinAddresses,
-        Invitation.fingerprint(serverKey),
+        NodeInvitation.fingerprint(serverKey),
         authority.root(),
         authority.signer().key(),
         authority.caFingerprint());

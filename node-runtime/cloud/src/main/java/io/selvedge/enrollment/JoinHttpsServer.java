@@ -48,7 +48,7 @@ public final class JoinHttpsServer implements AutoCloseable {
   private JoinHttpsServer(
       DirectoryLock lock,
       HttpsServer server,
-      NodeEnrollment enrollment,
+      NodeEnrollmentAdmin enrollment,
       ServiceAccountJoinValidator tokens,
       InstantSource clock) {
     this.lock = lock;
@@ -70,7 +70,7 @@ public final class JoinHttpsServer implements AutoCloseable {
   public static @Nullable JoinHttpsServer open(
       InetSocketAddress address,
       SSLContext tls,
-      NodeEnrollment enrollment,
+      NodeEnrollmentAdmin enrollment,
       ServiceAccountJoinValidator tokens,
       InstantSource clock)
       throws IOException {

@@ -31,11 +31,11 @@ public final class JoinRequestHandler {
    */
   private static final Duration TOKEN_RETRY_WINDOW = Duration.ofHours(1);
 
-  private final NodeEnrollment enrollment;
+  private final NodeEnrollmentAdmin enrollment;
   private final InvitationStore invitations;
   private final InstantSource clock;
 
-  public JoinRequestHandler(NodeEnrollment enrollment, InstantSource clock) {
+  public JoinRequestHandler(NodeEnrollmentAdmin enrollment, InstantSource clock) {
     this.enrollment = enrollment;
     this.invitations = enrollment.authority().invitations();
     this.clock = clock;

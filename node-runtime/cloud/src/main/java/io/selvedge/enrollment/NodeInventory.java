@@ -46,7 +46,8 @@ public record NodeInventory(
    * @param records the records stored on the authority's cloud node
    */
   public static NodeInventory read(
-      NodeEnrollment enrollment, Collection<SignedRecord> records, Instant now) throws IOException {
+      NodeEnrollmentAdmin enrollment, Collection<SignedRecord> records, Instant now)
+      throws IOException {
     var authority = enrollment.authority();
     var registered = new NodeKeyRegistrationStore(authority.registrations()).read();
     var invited = new TreeSet<String>();

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.join.Invitation;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.ImmutableCopies;
@@ -59,7 +59,7 @@ public record NodeInventoryEntry(
    * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no keys.
    */
   public @Nullable String ikeFingerprint() {
-    return ikeKey == null ? null : Invitation.fingerprint(ikeKey).hex();
+    return ikeKey == null ? null : NodeInvitation.fingerprint(ikeKey).hex();
   }
 
   /**

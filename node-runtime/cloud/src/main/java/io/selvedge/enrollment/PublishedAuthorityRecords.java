@@ -28,7 +28,7 @@ record PublishedAuthorityRecords(List<SignedRecord> records, TrustedFabricView v
    * @param missing the error message for the case that the condition is not satisfied in time
    */
   static PublishedAuthorityRecords await(
-      NodeEnrollment enrollment, Predicate<TrustedFabricView> condition, String missing)
+      NodeEnrollmentAdmin enrollment, Predicate<TrustedFabricView> condition, String missing)
       throws IOException {
     var authority = enrollment.authority();
     var trust = authority.trust();

@@ -3,7 +3,8 @@
 /**
  * Creates the keys and first records of a fabric, and enrolls its nodes. An offline root authorizes
  * an authority, and the authority issues grants to nodes. {@link
- * io.selvedge.enrollment.NodeEnrollment} is the entry point. Each directory is created atomically.
+ * io.selvedge.enrollment.NodeEnrollmentAdmin} is the entry point. Each directory is created
+ * atomically.
  */
 @NullMarked
 package io.selvedge.enrollment;

@@ -4,7 +4,7 @@ package io.selvedge.apply;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.enrollment.RootKeyDirectory;
 import java.io.IOException;
@@ -38,7 +38,7 @@ public record DemoCloudNode(Path directory) {
     for (var node : List.of("cloud1", "edge1", "edge2", "edge3", "edge4")) {
       nodes.put(node, directory.resolve("enrolled").resolve(node));
     }
-    new NodeEnrollment(
+    new NodeEnrollmentAdmin(
             authority, demo.manifests(), new OfflineNodeGrantIssuer(journal, new TreeSet<>()))
         .enroll(nodes);
     Files.writeString(

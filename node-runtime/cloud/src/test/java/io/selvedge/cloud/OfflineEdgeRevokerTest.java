@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeGrantWaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.node.diagnostics.FabricHealth;
@@ -60,7 +60,7 @@ class OfflineEdgeRevokerTest {
   private final Map<String, Instant> since = new HashMap<>(Map.of("node1", Instant.EPOCH));
   private final Set<String> expected = new HashSet<>();
   private final Set<String> reached = new HashSet<>(Set.of("node0", "node2", "node3"));
-  private NodeEnrollment enrollment;
+  private NodeEnrollmentAdmin enrollment;
   private NodeKeyRegistrationStore registrations;
   private OfflineEdgeRevoker revoker;
   private Duration limit = Duration.ofHours(2);
@@ -73,7 +73,7 @@ class OfflineEdgeRevokerTest {
     var authority =
         AuthorityDirectory.create(directory.resolve("authority"), root.signer(), "test", random);
     enrollment =
-        new NodeEnrollment(
+        new NodeEnrollmentAdmin(
             authority,
             Files.createDirectory(directory.resolve("intent")),
             (_, _) -> new NodeGrantWaiter.PublishedRecords(List.of(), List.of()));

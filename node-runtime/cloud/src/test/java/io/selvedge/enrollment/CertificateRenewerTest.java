@@ -73,7 +73,7 @@ class CertificateRenewerTest {
         new OfflineNodeGrantIssuer(
             JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
     nodes =
-        new NodeEnrollment(authority, intent, offline)
+        new NodeEnrollmentAdmin(authority, intent, offline)
             .enroll(
                 new TreeMap<>(
                     Map.of("node0", temp.resolve("node0"), "node1", temp.resolve("node1"))))
@@ -186,7 +186,7 @@ class CertificateRenewerTest {
   }
 
   private X509Certificate handshake() throws Exception {
-    return InvitationJoinProcedureTest.handshake(temp.resolve("node1"), temp.resolve("node0"));
+    return NodeInvitationJoinerTest.handshake(temp.resolve("node1"), temp.resolve("node0"));
   }
 
   private CompletionStage<String> deliver(IpAddress address, String line) {

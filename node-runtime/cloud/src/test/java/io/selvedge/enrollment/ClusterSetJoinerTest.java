@@ -10,11 +10,11 @@ import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.enrollment.ClusterSetInventoryEntry.Stage;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.join.Invitation;
-import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.join.NodeInvitation;
+import io.selvedge.join.NodeInvitationJoiner;
 import io.selvedge.model.AllowedRemoteClusterCidrs;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -384,12 +384,12 @@ class ClusterSetJoinerTest {
   void separatesNodeInvitationsFromClusterTokens() throws IOException {
     var token = host.invite("shanghai");
     var node = token.invitation();
-    assertThatThrownBy(() -> Invitation.parse(token.text()))
+    assertThatThrownBy(() -> NodeInvitation.parse(token.text()))
         .hasMessageContaining("for a cluster, not for a node");
     assertThatThrownBy(() -> ClusterSetToken.parse(node.token()))
         .hasMessageContaining("for a node, not for a cluster");
     assertRejected(
-        () -> new InvitationJoinProcedure(node, temp.resolve("node")).join(),
+        () -> new NodeInvitationJoiner(node, temp.resolve("node")).join(),
         "no invitation for shanghai");
 
     var secret = Bytes.of(new byte[] {1, 2, 3});

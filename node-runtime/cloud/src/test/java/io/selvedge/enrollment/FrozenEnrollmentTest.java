@@ -8,9 +8,9 @@ import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.frozen.FrozenFiles;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.join.Invitation;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.join.JoinResponse;
+import io.selvedge.join.NodeInvitation;
 import io.selvedge.node.renewal.RenewalParsers;
 import io.selvedge.pki.CertificateRequest;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class FrozenEnrollmentTest {
   void readsJoinOfNode() throws IOException {
     var request = JoinRequest.parse(text("join-request"));
 
-    assertThat(Invitation.parse(text("invitation")).node()).isEqualTo("edge9");
+    assertThat(NodeInvitation.parse(text("invitation")).node()).isEqualTo("edge9");
     assertThat(request.node()).isEqualTo("edge9");
     assertThat(CertificateRequest.read(request.certificateRequest())).isNotNull();
     assertThat(JoinResponse.parse(text("join-response")).records()).isNotEmpty();

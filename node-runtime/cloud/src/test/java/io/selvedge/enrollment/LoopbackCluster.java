@@ -46,7 +46,7 @@ public final class LoopbackCluster implements AutoCloseable {
   private final String name;
   private final Path directory;
   private final InstantSource clock;
-  private final NodeEnrollment enrollment;
+  private final NodeEnrollmentAdmin enrollment;
   private final List<SignedRecord> records = new ArrayList<>();
   private final Map<String, Payload> published = new HashMap<>();
   private final AtomicBoolean stalled = new AtomicBoolean();
@@ -74,7 +74,7 @@ public final class LoopbackCluster implements AutoCloseable {
     records.addAll(enrolled.records());
     var node = directory.resolve("cloud1");
     enrollment =
-        new NodeEnrollment(
+        new NodeEnrollmentAdmin(
             new AuthorityDirectory(directory.resolve("authority")),
             directory.resolve("intent"),
             (_, _) -> new NodeGrantWaiter.PublishedRecords(publish(), List.of()));
@@ -121,11 +121,11 @@ public final class LoopbackCluster implements AutoCloseable {
         new OfflineNodeGrantIssuer(
             JournalSettings.parse("h2", "", authority.path()), new TreeSet<>());
     var nodes = new TreeMap<>(Map.of("cloud1", directory.resolve("cloud1")));
-    var result = new NodeEnrollment(authority, manifests, offline).enroll(nodes);
+    var result = new NodeEnrollmentAdmin(authority, manifests, offline).enroll(nodes);
     return new Enrolled(directory, name, List.copyOf(result.published()));
   }
 
-  public NodeEnrollment enrollment() {
+  public NodeEnrollmentAdmin enrollment() {
     return enrollment;
   }
 

@@ -11,7 +11,7 @@ import java.net.URI;
  *
  * @param invitation the content of the token; its node is the name of the invited cluster
  */
-public record ClusterSetToken(Invitation invitation) {
+public record ClusterSetToken(NodeInvitation invitation) {
   public static final String PREFIX = "selvedge-cluster-";
 
   private static final int MAX_PORT = 0xffff;
@@ -46,13 +46,13 @@ public record ClusterSetToken(Invitation invitation) {
    * @throws IllegalArgumentException if the text is not a cluster token
    */
   public static ClusterSetToken parse(String text) {
-    if (text.strip().startsWith(Invitation.PREFIX)) {
+    if (text.strip().startsWith(NodeInvitation.PREFIX)) {
       throw new IllegalArgumentException(
           "this invitation is for a node, not for a cluster: create a cluster token with"
               + " 'selvedge cluster invite' on the host cluster");
     }
     try {
-      var fields = Invitation.decode(PREFIX, text);
+      var fields = NodeInvitation.decode(PREFIX, text);
       return new ClusterSetToken(
           JoinServerInfo.of(fields)
               .invitationFor(
@@ -67,7 +67,7 @@ public record ClusterSetToken(Invitation invitation) {
   }
 
   public String text() {
-    return Invitation.encode(PREFIX, invitation.fields("cluster"));
+    return NodeInvitation.encode(PREFIX, invitation.fields("cluster"));
   }
 
   /** Returns the name of the invited cluster. */

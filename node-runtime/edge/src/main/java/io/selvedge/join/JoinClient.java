@@ -63,10 +63,10 @@ public final class JoinClient implements AutoCloseable {
   /** The HTTP status with which the server reports a temporary failure. */
   private static final int UNAVAILABLE = 503;
 
-  private final Invitation invitation;
+  private final NodeInvitation invitation;
   private final HttpClient client;
 
-  JoinClient(Invitation invitation) {
+  JoinClient(NodeInvitation invitation) {
     this.invitation = invitation;
     this.client =
         HttpClient.newBuilder()

@@ -85,7 +85,7 @@ public record JoinResponse(
    *
    * @throws IOException if a check fails
    */
-  NodeGrant verify(Invitation invitation, RecordPublicKey recordKey, IkeKey ikeKey)
+  NodeGrant verify(NodeInvitation invitation, RecordPublicKey recordKey, IkeKey ikeKey)
       throws IOException {
     require(
         Sha256.of(Certificates.der(authority)).equals(invitation.ca()),

@@ -31,7 +31,7 @@ public record JoinServerInfo(
 
   /** Parses the format of {@link #text}, or extracts the endpoint from an invitation token. */
   public static JoinServerInfo parse(String text) {
-    return Invitation.read(text, JoinServerInfo::of);
+    return NodeInvitation.read(text, JoinServerInfo::of);
   }
 
   static JoinServerInfo of(NameValueLines fields) {
@@ -46,12 +46,12 @@ public record JoinServerInfo(
 
   /** Encodes the endpoint as a token in the same format as an invitation. */
   public String text() {
-    return Invitation.encode(Invitation.PREFIX, fields());
+    return NodeInvitation.encode(NodeInvitation.PREFIX, fields());
   }
 
   /** Returns an invitation to this endpoint for the given node, expiry time and secret. */
-  public Invitation invitationFor(String node, Instant expiresAt, Bytes secret) {
-    return new Invitation(
+  public NodeInvitation invitationFor(String node, Instant expiresAt, Bytes secret) {
+    return new NodeInvitation(
         node, fabric, addresses, serverFingerprint, expiresAt, root, authority, ca, secret);
   }
 

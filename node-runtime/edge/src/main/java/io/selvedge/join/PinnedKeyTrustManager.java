@@ -24,7 +24,7 @@ final class PinnedKeyTrustManager extends X509ExtendedTrustManager {
   /**
    * Creates a trust manager for one server key.
    *
-   * @param key the key's fingerprint, as computed by {@link Invitation#fingerprint}
+   * @param key the key's fingerprint, as computed by {@link NodeInvitation#fingerprint}
    */
   private PinnedKeyTrustManager(Bytes key) {
     this.key = key;
@@ -44,7 +44,7 @@ final class PinnedKeyTrustManager extends X509ExtendedTrustManager {
   public void checkServerTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
     if (chain.length == 0
-        || !Invitation.fingerprint(IkeKeys.ikeKey(chain[0].getPublicKey())).equals(key)) {
+        || !NodeInvitation.fingerprint(IkeKeys.ikeKey(chain[0].getPublicKey())).equals(key)) {
       throw new CertificateException(
           "the server's public key does not match the key in the invitation");
     }

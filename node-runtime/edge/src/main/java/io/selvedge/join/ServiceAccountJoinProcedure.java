@@ -38,7 +38,7 @@ public record ServiceAccountJoinProcedure(JoinServerInfo endpoint, Path tokenFil
     if (Files.notExists(directory) || isForDeletedNode(name, uid)) {
       var secret = Bytes.utf8(token);
       var joining =
-          new InvitationJoinProcedure(
+          new NodeInvitationJoiner(
               endpoint.invitationFor(name, Instant.MAX, secret), sibling("next"));
       joining.join(JoinClient.BY_TOKEN, joining.prepare(UID_FILE, uid));
       activateNext();

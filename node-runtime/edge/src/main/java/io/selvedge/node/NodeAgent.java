@@ -32,7 +32,7 @@ import io.selvedge.node.diagnostics.NodeStatusBuilder;
 import io.selvedge.node.diagnostics.TunnelFlightRecordWriter;
 import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.dns.DnsFallbackController;
-import io.selvedge.node.dns.PodDnsMonitor;
+import io.selvedge.node.dns.PodDnsRedirectManager;
 import io.selvedge.node.install.DataFormatVersionCheck;
 import io.selvedge.node.install.SysctlBackup;
 import io.selvedge.node.metrics.MetricsServer;
@@ -203,7 +203,7 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
     kernel.onTableChange(NftTableName.DNS_FALLBACK.shortName(), _ -> dnsFallback.onTableChange());
     var firewallDrops = new FirewallDropLog(statusRegistry::notifyChange);
     var podDns =
-        new PodDnsMonitor(
+        new PodDnsRedirectManager(
             host,
             pods.probe(),
             firewallDrops,

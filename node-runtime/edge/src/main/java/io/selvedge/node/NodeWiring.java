@@ -19,7 +19,7 @@ import io.selvedge.driver.nft.NftDriver;
 import io.selvedge.driver.nft.NftQuotaTrafficDetector;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
-import io.selvedge.driver.nft.TunnelRateLimiter;
+import io.selvedge.driver.nft.TunnelFloodLimiter;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.cluster.PeerRecoveryListener;
@@ -274,7 +274,7 @@ record NodeWiring(
   }
 
   private Consumer<NodeAgentInputEvent> policer() {
-    var policer = new TunnelRateLimiter(new CommandRunner(List.of()));
+    var policer = new TunnelFloodLimiter(new CommandRunner(List.of()));
     return input -> {
       if (input instanceof NodeAgentInputEvent.PathsObserved(var plan, var observed, _)) {
         statusRegistry.floodDetector().takeOffenders().forEach(policer::throttle);

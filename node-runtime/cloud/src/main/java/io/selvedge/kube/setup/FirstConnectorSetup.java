@@ -11,7 +11,7 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.NodeEnrollment;
+import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
@@ -225,7 +225,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         Files.writeString(file, object.toPrettyString());
       }
       var journal = JournalSettings.parse("h2", "", authority.path());
-      new NodeEnrollment(
+      new NodeEnrollmentAdmin(
               authority,
               manifests,
               new OfflineNodeGrantIssuer(journal, HostCidrsInUse.read(), /* hasPolicies= */ false))

@@ -326,11 +326,11 @@ class FilterNetnsIT {
 
   @Test
   void policesTunnelOfPersistentFlooderUntilFloodStops() {
-    var policer = new TunnelRateLimiter(node.commands());
+    var policer = new TunnelFloodLimiter(node.commands());
     for (int round = 0; round < 2; round++) {
       assertThat(node.exec("nft list tables")).doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
       send("100.71.0.12", "100.71.0.11", 7946, 3_000);
-      policer.check(busyTunnels(round), round * TunnelRateLimiter.CHECK_INTERVAL_MILLIS);
+      policer.check(busyTunnels(round), round * TunnelFloodLimiter.CHECK_INTERVAL_MILLIS);
     }
     assertThat(floodTunnelAndCountDrops("BBBB"))
         .as("a busy but well-behaved tunnel from the same NAT address")
@@ -339,19 +339,19 @@ class FilterNetnsIT {
     assertThat(floodTunnelAndCountDrops("AAAA"))
         .isBetween(1L, 3_000L - FloodLimits.POLICED_PACKETS.tokens());
 
-    policer.check(busyTunnels(3), TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(3), TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(node.exec("nft list tables")).contains(NftTableName.TUNNEL_LIMIT.fullName());
     node.exec("nft flush set inet selvedge gossip4"); // as after some time at the policed rate
     send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
-    policer.check(busyTunnels(3), 2 * TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(3), 2 * TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(node.exec("nft list tables"))
         .as("the flood continues at the policed rate")
         .contains(NftTableName.TUNNEL_LIMIT.fullName());
-    policer.check(busyTunnels(4), 4 * TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(4), 4 * TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(node.exec("nft list tables")).doesNotContain(NftTableName.TUNNEL_LIMIT.fullName());
 
     policer.throttle(IpAddress.parse("100.71.0.13"));
-    policer.check(busyTunnels(4), 5 * TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(4), 5 * TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(floodTunnelAndCountDrops("BBBB"))
         .as("a tunnel that the node agent asked to police")
         .isPositive();
@@ -359,20 +359,20 @@ class FilterNetnsIT {
 
   @Test
   void policesTunnelOfPingFlooder() throws IOException {
-    var policer = new TunnelRateLimiter(node.commands());
+    var policer = new TunnelFloodLimiter(node.commands());
     var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
     policer.check(busyTunnels(0), 0);
     node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
     assertThat(dropped("flood_dropped")).as("echo replies are not a flood").isZero();
     peer.exec("bash", echoes.formatted(5_000));
-    policer.check(busyTunnels(1), TunnelRateLimiter.CHECK_INTERVAL_MILLIS);
+    policer.check(busyTunnels(1), TunnelFloodLimiter.CHECK_INTERVAL_MILLIS);
     assertThat(policer.throttledNodes()).containsExactly(IpAddress.parse("100.71.0.12"));
 
     node.exec("nft flush set inet selvedge other_packets4");
     peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
-    policer.check(busyTunnels(1), 2 * TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(1), 2 * TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(policer.throttledNodes()).as("the flood continues").isNotEmpty();
-    policer.check(busyTunnels(1), 4 * TunnelRateLimiter.COOLDOWN_MILLIS);
+    policer.check(busyTunnels(1), 4 * TunnelFloodLimiter.COOLDOWN_MILLIS);
     assertThat(policer.throttledNodes()).isEmpty();
   }
 

@@ -8,10 +8,10 @@ import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.join.Invitation;
-import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
+import io.selvedge.join.NodeInvitation;
+import io.selvedge.join.NodeInvitationJoiner;
 import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
@@ -84,7 +84,7 @@ public final class JoinCommand extends CliCommand {
     var endpoint = JoinServerInfo.parse(text);
     if (dryRun.isSet()) {
       if (tokenFile == null) {
-        var joining = new InvitationJoinProcedure(Invitation.parse(text), directory);
+        var joining = new NodeInvitationJoiner(NodeInvitation.parse(text), directory);
         if (Files.exists(directory)) {
           var _ = existingGrant(joining);
         }
@@ -96,7 +96,7 @@ public final class JoinCommand extends CliCommand {
     }
     try {
       if (tokenFile == null) {
-        var joining = new InvitationJoinProcedure(Invitation.parse(text), directory);
+        var joining = new NodeInvitationJoiner(NodeInvitation.parse(text), directory);
         finishSetup(endpoint, Files.exists(directory) ? existingGrant(joining) : joining.join());
         joining.complete();
       } else {
@@ -126,7 +126,7 @@ public final class JoinCommand extends CliCommand {
    *
    * @throws CommandException if the host was enrolled in another way
    */
-  private NodeGrant existingGrant(InvitationJoinProcedure joining) throws IOException {
+  private NodeGrant existingGrant(NodeInvitationJoiner joining) throws IOException {
     if (joining.isJoined()) {
       return NodeIdentity.load(directory).grant();
     }

@@ -42,7 +42,7 @@ public final class DnsController implements AutoCloseable {
 
   private static final String STUB_DOMAINS_WARNING = "dns-stub-domains";
 
-  private final PodDnsMonitor monitor;
+  private final PodDnsRedirectManager monitor;
   private final DnsSettings settings;
   private final NodeStatusRegistry statusRegistry;
   private final DnsFallbackController fallback;
@@ -63,7 +63,7 @@ public final class DnsController implements AutoCloseable {
       Path directory,
       NodeStatusRegistry statusRegistry,
       DnsFallbackController fallback,
-      PodDnsMonitor monitor) {
+      PodDnsRedirectManager monitor) {
     System.setProperty("io.netty.native.workdir", directory.toString());
     this.fallback = fallback;
     this.monitor = monitor;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that a connector can open a TCP connection to each API server to which it forwards the
  * connections of edge pods. The check does nothing on other nodes.
  */
-final class ApiServerCheck implements HostCheck {
+final class ApiServerCheck implements PeriodicHostCheck {
   private static final long INTERVAL_MILLIS = 15_000;
   private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that Calico has assigned the node's tunnel address. Selvedge also assigns the address to
  * its own device so that tunnels continue to work, which hides the loss from the health probes.
  */
-record CloudCniCheck(CommandRunner host, LongSupplier network) implements HostCheck {
+record CloudCniCheck(CommandRunner host, LongSupplier network) implements PeriodicHostCheck {
 
   @Override
   public Object inputs(NodeNetworkPlan plan) {

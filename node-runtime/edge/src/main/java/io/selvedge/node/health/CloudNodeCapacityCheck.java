@@ -9,7 +9,7 @@ import io.selvedge.plan.NodeNetworkPlan;
 import org.jspecify.annotations.Nullable;
 
 /** Warns before the fabric outgrows a connector or another cloud node. */
-record CloudNodeCapacityCheck(NodeStatusRegistry status) implements HostCheck {
+record CloudNodeCapacityCheck(NodeStatusRegistry status) implements PeriodicHostCheck {
   @Override
   public Object inputs(NodeNetworkPlan plan) {
     return true;

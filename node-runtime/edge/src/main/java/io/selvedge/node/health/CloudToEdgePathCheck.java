@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Edges may be switched off, so missing replies alone are not a fault. They are a fault if an
  * edge responds at its fabric address, which the agent reaches through its own tunnel.
  */
-final class CloudToEdgePathCheck implements HostCheck {
+final class CloudToEdgePathCheck implements PeriodicHostCheck {
 
   private static final long INTERVAL_MILLIS = 10_000;
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param runtimes the sockets on which a runtime may listen
  */
-record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements HostCheck {
+record CniRuntimeCheck(NodeSettings settings, List<Path> runtimes) implements PeriodicHostCheck {
   @Override
   public Object inputs(NodeNetworkPlan plan) {
     // A runtime reads its configuration when it starts, and then creates its socket again.

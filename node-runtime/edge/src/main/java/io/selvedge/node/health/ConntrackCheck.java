@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reports a full conntrack table, and tunes the table where Selvedge replaces kube-proxy. */
-final class ConntrackCheck implements HostCheck {
+final class ConntrackCheck implements PeriodicHostCheck {
   private final FailureReporter failure =
       new FailureReporter("conntrack-settings", "make /proc/sys/net writable for the node agent");
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * components in the {@link FirewallDropLog}, and from real connections where the host cannot create
  * a test packet: to published ports, and from the pods of a cloud agent.
  */
-final class FirewallCheck implements HostCheck {
+final class FirewallCheck implements PeriodicHostCheck {
   private static final long CLOUD_AGENT_INTERVAL_MILLIS = 10_000;
 
   /** The time between two traces on a cloud agent that find no firewall. */

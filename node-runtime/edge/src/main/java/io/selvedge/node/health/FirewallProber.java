@@ -138,12 +138,13 @@ record FirewallProber(
   }
 
   private void send(Collection<PacketSelector> selectors, int rounds) {
-    var ports = new ArrayList<PortChecker.Port>();
+    var ports = new ArrayList<PortReachabilityChecker.Port>();
     var gateways = new ArrayList<IpAddress>();
     for (var each : selectors) {
       if (each.discard()) {
         ports.add(
-            new PortChecker.Port(each.protocol().equals("tcp"), each.to().base(), each.port()));
+            new PortReachabilityChecker.Port(
+                each.protocol().equals("tcp"), each.to().base(), each.port()));
       } else if (each.isPingReply()) {
         gateways.add(each.from().base());
       } else {
@@ -153,7 +154,7 @@ record FirewallProber(
     try {
       for (int round = 0; round < rounds; round++) {
         if (!ports.isEmpty()) {
-          var _ = PortChecker.unanswered(pod, ports, ROUND_MILLIS);
+          var _ = PortReachabilityChecker.unanswered(pod, ports, ROUND_MILLIS);
         }
         for (var gateway : gateways) {
           var format = IcmpEchoRequestFormat.of(null, 0);

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Decides when one {@link HostCheck} runs, and publishes its result as a fault of the node. {@link
- * #tick} must be called from one thread. Times are milliseconds on a monotonic clock.
+ * Decides when one {@link PeriodicHostCheck} runs, and publishes its result as a fault of the node.
+ * {@link #tick} must be called from one thread. Times are milliseconds on a monotonic clock.
  */
 final class HostCheckRunner {
 
@@ -35,7 +35,7 @@ final class HostCheckRunner {
   private static final int FAILURES_BEFORE_WARNING = 4;
 
   private final String component;
-  private final HostCheck check;
+  private final PeriodicHostCheck check;
   private final ActiveProblems problems;
   private final Executor executor;
   private final LongSupplier millis;
@@ -53,7 +53,7 @@ final class HostCheckRunner {
 
   HostCheckRunner(
       String component,
-      HostCheck check,
+      PeriodicHostCheck check,
       ActiveProblems problems,
       Executor executor,
       LongSupplier millis) {
@@ -89,7 +89,7 @@ final class HostCheckRunner {
   }
 
   private void run(NodeNetworkPlan plan) {
-    long delay = HostCheck.IDLE_INTERVAL_MILLIS;
+    long delay = PeriodicHostCheck.IDLE_INTERVAL_MILLIS;
     try {
       delay = publish(check.run(plan));
       failures = 0;
@@ -97,7 +97,7 @@ final class HostCheckRunner {
     } catch (IOException | RuntimeException failed) {
       LOG.atLevel(failures == 0 ? Level.INFO : Level.DEBUG)
           .log("failed to run the {} check: {}", component, failed.toString());
-      delay = Backoff.delayAfter(RETRY_MILLIS, failures++, HostCheck.IDLE_INTERVAL_MILLIS);
+      delay = Backoff.delayAfter(RETRY_MILLIS, failures++, PeriodicHostCheck.IDLE_INTERVAL_MILLIS);
       if (failures >= FAILURES_BEFORE_WARNING) {
         problems.set(
             component + "-check",

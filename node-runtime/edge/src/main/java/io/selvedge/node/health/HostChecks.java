@@ -113,7 +113,7 @@ public final class HostChecks {
             status));
   }
 
-  private void add(String component, HostCheck check) {
+  private void add(String component, PeriodicHostCheck check) {
     if (!deps.settings().disabledChecks().contains(component)) {
       runners.add(
           new HostCheckRunner(

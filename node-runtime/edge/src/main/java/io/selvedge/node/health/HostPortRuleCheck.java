@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Restores the rules of hostPorts after firewall changes, and reports the pods for which it fails.
  */
 record HostPortRuleCheck(HostPortRestorer restorer, LongSupplier firewall, ActiveProblems problems)
-    implements HostCheck {
+    implements PeriodicHostCheck {
 
   @Override
   public Object inputs(NodeNetworkPlan plan) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Checks that this host routes the traffic that tunnel probes do not cover: gossip, and that of
  * pods to other clusters, the LANs and the Internet. {@link FirewallProber} tests the routed flows.
  */
-final class HostRoutesCheck implements HostCheck {
+final class HostRoutesCheck implements PeriodicHostCheck {
   private static final int MAX_LANS = 6;
   private static final int MAX_FLOWS = 32;
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Warns if no gossip arrives through a healthy tunnel, and this host is not the cause. This is no
  * error, because a node works without its peers' agents.
  */
-final class MissingGossipCheck implements HostCheck {
+final class MissingGossipCheck implements PeriodicHostCheck {
   /** The longest normal time without gossip. An idle node polls every 20 s. */
   private static final long MAX_GAP_MILLIS = 35_000;
 

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Warns if Multus uses an outdated conflist, or makes the pods of an edge depend on the cloud. */
-record MultusCheck(Path confDir, boolean edge) implements HostCheck {
+record MultusCheck(Path confDir, boolean edge) implements PeriodicHostCheck {
   @Override
   public Object inputs(NodeNetworkPlan plan) {
     return confDir.toFile().lastModified();

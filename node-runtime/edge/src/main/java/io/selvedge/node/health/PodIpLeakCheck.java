@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * reports a fault if none is.
  */
 record PodIpLeakCheck(Path directory, HostLocalIpamLeases leases, NodeStatusRegistry status)
-    implements HostCheck {
+    implements PeriodicHostCheck {
 
   private static final String FIX = "move pods to other nodes";
 

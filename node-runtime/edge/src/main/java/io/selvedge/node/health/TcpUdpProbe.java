@@ -81,15 +81,16 @@ final class TcpUdpProbe {
    */
   static Map<IpAddress, Kind> unanswered(
       CommandRunner from, Collection<IpAddress> to, int timeoutMillis) {
-    var ports = new ArrayList<PortChecker.Port>();
+    var ports = new ArrayList<PortReachabilityChecker.Port>();
     for (var address : to) {
-      ports.add(new PortChecker.Port(true, address, PORT));
-      ports.add(new PortChecker.Port(false, address, PORT));
+      ports.add(new PortReachabilityChecker.Port(true, address, PORT));
+      ports.add(new PortReachabilityChecker.Port(false, address, PORT));
     }
     var unanswered = new HashMap<IpAddress, Kind>();
     try {
       for (var port :
-          PortChecker.unanswered(from, ports, Math.max(TIMEOUT_MILLIS, timeoutMillis))) {
+          PortReachabilityChecker.unanswered(
+              from, ports, Math.max(TIMEOUT_MILLIS, timeoutMillis))) {
         unanswered.putIfAbsent(port.address(), port.tcp() ? Kind.TCP : Kind.UDP);
       }
     } catch (IOException unsent) {

@@ -195,7 +195,8 @@ iptables-legacy -P INPUT DROP                                                   
     var timeout = Duration.ofMillis(300);
     var drops = new FirewallDropLog(() -> {});
     try (var monitor =
-        new PodDnsMonitor(node.commands(), probePod, drops, problems, () -> 0, timeout, timeout)) {
+        new PodDnsRedirectManager(
+            node.commands(), probePod, drops, problems, () -> 0, timeout, timeout)) {
       monitor.setListening(true);
       monitor.update(PATH);
       assertThat(monitor.check()).startsWith("pods get no answer");
@@ -208,7 +209,8 @@ iptables-legacy -P INPUT DROP                                                   
       await()
           .atMost(TIMEOUT.multipliedBy(2))
           .until(() ->
-              problems.faults().containsKey(PodDnsMonitor.PATH_FAULT) && drops.all().isEmpty());
+              problems.faults().containsKey(PodDnsRedirectManager.PATH_FAULT)
+                  && drops.all().isEmpty());
 
       node.exec("ip address add 169.254.25.10/32 dev lo");
       await().atMost(TIMEOUT).until(() -> problems.faults().isEmpty());

@@ -27,7 +27,7 @@ class HostCheckRunnerTest {
   private final HostCheckRunner runner =
       new HostCheckRunner(
           "part",
-          new HostCheck() {
+          new PeriodicHostCheck() {
             @Override
             public Object inputs(NodeNetworkPlan current) {
               return input;

@@ -21,7 +21,7 @@ import java.time.InstantSource;
  * @param directory the enrollment directory to create; it must not exist yet
  * @param clock this host's clock
  */
-public record InvitationJoinProcedure(Invitation invitation, Path directory, InstantSource clock) {
+public record NodeInvitationJoiner(NodeInvitation invitation, Path directory, InstantSource clock) {
   /**
    * The name of the file that stores a hash of the invitation's secret. The file shows whether the
    * existing keys were generated for the same invitation.
@@ -30,7 +30,7 @@ public record InvitationJoinProcedure(Invitation invitation, Path directory, Ins
 
   private static final int MARKER_SIZE_MAX = 1_024;
 
-  public InvitationJoinProcedure(Invitation invitation, Path directory) {
+  public NodeInvitationJoiner(NodeInvitation invitation, Path directory) {
     this(invitation, directory, InstantSource.system());
   }
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
           + " operator runs in that pod and cannot replace it."
     },
     footer = {"  selvedge rollout", "  selvedge rollout --timeout 10m"})
-public final class PodRolloutCommand extends CliCommand {
+public final class RolloutStatusCommand extends CliCommand {
   @Mixin private KubernetesOptions cluster;
 
   @Mixin private TimeoutOption timeout;

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * components except the node name, the expiry time and the secret make up the {@link
  * JoinServerInfo}.
  */
-public record Invitation(
+public record NodeInvitation(
     String node,
     String fabric,
     List<String> addresses,
@@ -30,7 +30,7 @@ public record Invitation(
     Bytes secret) {
   static final String PREFIX = "selvedge-join-";
 
-  public Invitation {
+  public NodeInvitation {
     addresses = List.copyOf(addresses);
   }
 
@@ -40,7 +40,7 @@ public record Invitation(
    *
    * @throws IllegalArgumentException if the token is malformed or is not for a specific node
    */
-  public static Invitation parse(String token) {
+  public static NodeInvitation parse(String token) {
     if (read(token, fields -> fields.has("server") && !fields.has("node"))) {
       throw new IllegalArgumentException(
           "this invitation is not for a specific node: pass a Kubernetes"

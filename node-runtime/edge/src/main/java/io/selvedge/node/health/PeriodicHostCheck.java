@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A check of this host that the tunnel probes do not cover. {@link HostCheckRunner} runs it when
  * its inputs change and at a fixed interval. Runs of one check never overlap.
  */
-interface HostCheck {
+interface PeriodicHostCheck {
 
   /**
    * The default interval between runs, which only covers changes that the kernel does not report.

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * @param manifests the directory of manifests that declare the nodes, or the authority directory if
  *     the nodes come from Kubernetes
  */
-public record NodeEnrollment(
+public record NodeEnrollmentAdmin(
     AuthorityDirectory authority, Path manifests, NodeGrantWaiter grantIssuer) {
   /**
    * The time for which {@link #revoke} waits for the journal. The revocation is already in effect.

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * Packets are matched by SPI (RFC 4303), so other nodes that share the same NAT are not affected.
  * The methods block. Not thread-safe.
  */
-public final class TunnelRateLimiter {
+public final class TunnelFloodLimiter {
 
   /**
    * The rate of dropped UDP datagrams or of echo requests, per second, above which a throttled node
@@ -48,7 +48,7 @@ public final class TunnelRateLimiter {
 
   static final long COOLDOWN_MILLIS = 60_000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(TunnelRateLimiter.class);
+  private static final Logger LOG = LoggerFactory.getLogger(TunnelFloodLimiter.class);
   private final FailureReporter failure =
       new FailureReporter("flood-limits", "check the kernel requirements");
 
@@ -68,7 +68,7 @@ public final class TunnelRateLimiter {
    */
   private @Nullable NftTable installed;
 
-  public TunnelRateLimiter(CommandRunner commands) {
+  public TunnelFloodLimiter(CommandRunner commands) {
     this.commands = commands;
   }
 

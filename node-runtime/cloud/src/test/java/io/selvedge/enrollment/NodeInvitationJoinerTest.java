@@ -10,10 +10,10 @@ import io.selvedge.actors.publication.OfflineRevocationSigner;
 import io.selvedge.authority.DirectoryCopier;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
-import io.selvedge.join.Invitation;
-import io.selvedge.join.InvitationJoinProcedure;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
+import io.selvedge.join.NodeInvitation;
+import io.selvedge.join.NodeInvitationJoiner;
 import io.selvedge.membership.TlsContexts;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
@@ -61,7 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests hosts joining the fabric with invitations, over real TLS on the loopback interface. */
 @Tag("integration")
-class InvitationJoinProcedureTest {
+class NodeInvitationJoinerTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
   @TempDir private static Path enrolled;
@@ -70,7 +70,7 @@ class InvitationJoinProcedureTest {
   private final AtomicInteger failures = new AtomicInteger();
 
   @TempDir private Path temp;
-  private NodeEnrollment enrollment;
+  private NodeEnrollmentAdmin enrollment;
   private JoinHttpsServer listener;
 
   @BeforeAll
@@ -86,7 +86,7 @@ class InvitationJoinProcedureTest {
     var directories = new TreeMap<String, Path>();
     directories.put("cloud1", enrolled.resolve("cloud1"));
     directories.put("edge4", enrolled.resolve("edge4"));
-    new NodeEnrollment(authority, intent, offline(authority)).enroll(directories);
+    new NodeEnrollmentAdmin(authority, intent, offline(authority)).enroll(directories);
   }
 
   @BeforeEach
@@ -94,7 +94,7 @@ class InvitationJoinProcedureTest {
     DirectoryCopier.copyContents(enrolled, temp);
     var authority = new AuthorityDirectory(temp.resolve("authority"));
     enrollment =
-        new NodeEnrollment(
+        new NodeEnrollmentAdmin(
             authority,
             temp.resolve("intent"),
             (directories, decided) -> {
@@ -182,7 +182,7 @@ class InvitationJoinProcedureTest {
             NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
     var edges = List.of("edge1", "edge2", "edge4");
     var first = issuer.ensureInvited(edges, Instant.now());
-    assertThat(first).map(Invitation::node).containsExactly("edge1");
+    assertThat(first).map(NodeInvitation::node).containsExactly("edge1");
     assertThat(issuer.ensureInvited(edges, Instant.now().plus(HOUR.dividedBy(2)))).isEqualTo(first);
     join(manual, "edge2");
 
@@ -227,7 +227,7 @@ class InvitationJoinProcedureTest {
     recovery.update("second", Map.of(), Set.of(), Set.of("edge1", "edge2", "edge3"), start);
     var invited = issuer.ensureInvited(edges, start);
 
-    assertThat(invited).map(Invitation::node).containsExactly("edge1");
+    assertThat(invited).map(NodeInvitation::node).containsExactly("edge1");
     assertThatThrownBy(() -> join(used, "thief")).isInstanceOf(JoinRejectedException.class);
     var after = join(invited.getFirst(), "wiped");
     assertThat(after.recordKey()).isNotEqualTo(before.recordKey());
@@ -257,9 +257,9 @@ class InvitationJoinProcedureTest {
         .contains("edge1", grant.fabricAddress().toString());
     assertThat(invitationState("edge1").hasJoined()).isTrue();
     assertThat(invitationState("edge1").text()).doesNotContain(secret(invitation));
-    var same = new InvitationJoinProcedure(invitation, temp.resolve("edge1"));
+    var same = new NodeInvitationJoiner(invitation, temp.resolve("edge1"));
     assertThat(same.isJoined()).isTrue();
-    var later = new InvitationJoinProcedure(invite("edge2"), temp.resolve("edge1"));
+    var later = new NodeInvitationJoiner(invite("edge2"), temp.resolve("edge1"));
     assertThat(later.isJoined()).as("fulfilled by a different invitation").isFalse();
     same.complete();
     assertThat(same.isJoined()).isFalse();
@@ -321,7 +321,7 @@ class InvitationJoinProcedureTest {
     var invitation = invite("edge1");
     var early = InstantSource.fixed(Instant.EPOCH);
     assertThatThrownBy(
-            () -> new InvitationJoinProcedure(invitation, temp.resolve("edge1"), early).join())
+            () -> new NodeInvitationJoiner(invitation, temp.resolve("edge1"), early).join())
         .hasMessageContaining("set the clock");
 
     assertThat(join(invitation, "edge1").name()).isEqualTo("edge1");
@@ -401,7 +401,7 @@ class InvitationJoinProcedureTest {
   }
 
   private static JoinRequest request(
-      Invitation invitation, EnrollmentDirectoryBuilder node, EnrollmentDirectoryBuilder ike) {
+      NodeInvitation invitation, EnrollmentDirectoryBuilder node, EnrollmentDirectoryBuilder ike) {
     return new JoinRequest(
         invitation.node(),
         invitation.secret(),
@@ -502,15 +502,15 @@ class InvitationJoinProcedureTest {
   }
 
   /** Creates an invitation and parses it from its token, as the invited host does. */
-  private Invitation invite(String node) throws IOException {
-    return Invitation.parse(issuer().invite(node, HOUR, now.get()).token());
+  private NodeInvitation invite(String node) throws IOException {
+    return NodeInvitation.parse(issuer().invite(node, HOUR, now.get()).token());
   }
 
-  private NodeGrant join(Invitation invitation, String directory) throws IOException {
-    return new InvitationJoinProcedure(invitation, temp.resolve(directory)).join();
+  private NodeGrant join(NodeInvitation invitation, String directory) throws IOException {
+    return new NodeInvitationJoiner(invitation, temp.resolve(directory)).join();
   }
 
-  private String tryJoin(Invitation invitation, String directory) {
+  private String tryJoin(NodeInvitation invitation, String directory) {
     try {
       join(invitation, directory);
       return "joined";
@@ -523,8 +523,8 @@ class InvitationJoinProcedureTest {
     return enrollment.authority().invitations().of(node).orElseThrow();
   }
 
-  private static Invitation of(Invitation from, String node, Bytes secret) {
-    return new Invitation(
+  private static NodeInvitation of(NodeInvitation from, String node, Bytes secret) {
+    return new NodeInvitation(
         node,
         from.fabric(),
         from.addresses(),
@@ -536,8 +536,8 @@ class InvitationJoinProcedureTest {
         secret);
   }
 
-  private static Invitation at(Invitation from, int port) {
-    return new Invitation(
+  private static NodeInvitation at(NodeInvitation from, int port) {
+    return new NodeInvitation(
         from.node(),
         from.fabric(),
         List.of("127.0.0.1:" + port),
@@ -549,7 +549,7 @@ class InvitationJoinProcedureTest {
         from.secret());
   }
 
-  private static String secret(Invitation invitation) {
+  private static String secret(NodeInvitation invitation) {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(invitation.secret().toArray());
   }
 

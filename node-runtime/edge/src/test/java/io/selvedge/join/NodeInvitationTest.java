@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class InvitationTest {
+class NodeInvitationTest {
   private static final String GOLDEN =
       "selvedge-join-YXNrPTE5Mi4wLjIuMTo3OTQ5LFsyMDAxOmRiODo6MV06Nzk0OQphdXRob3JpdHk9QW"
           + "dJQ0FnSUNBZ0lDQWdJQ0FnSUNBZ0lDQWdJQ0FnSUNBZ0lDQWdJQ0FnSQpjYT1Bd01EQXdNREF3TURBd0"
@@ -20,8 +20,8 @@ class InvitationTest {
           + "JRVUZCUVVGQlFVRkJRCnNlcnZlcj1CQVFFQkFRRUJBUUVCQVFFQkFRRUJBUUVCQVFFQkFRRUJBUUVCQV"
           + "FFQkFRCnVudGlsPTIwMjYtMTItMjBUMTA6MDA6MDBaCg";
 
-  private static final Invitation INVITATION =
-      new Invitation(
+  private static final NodeInvitation INVITATION =
+      new NodeInvitation(
           "edge9",
           "beijing",
           List.of("192.0.2.1:7949", "[2001:db8::1]:7949"),
@@ -39,12 +39,12 @@ class InvitationTest {
   @Test
   void tokenMatchesGoldenText() {
     assertThat(INVITATION.token()).isEqualTo(GOLDEN);
-    assertThat(Invitation.parse(GOLDEN)).isEqualTo(INVITATION);
+    assertThat(NodeInvitation.parse(GOLDEN)).isEqualTo(INVITATION);
   }
 
   @Test
   void parsesTokenWithLineBreaks() {
-    assertThat(Invitation.parse(" " + GOLDEN.replaceAll("(.{70})", "$1\n  ") + "\n"))
+    assertThat(NodeInvitation.parse(" " + GOLDEN.replaceAll("(.{70})", "$1\n  ") + "\n"))
         .isEqualTo(INVITATION);
   }
 
@@ -52,7 +52,7 @@ class InvitationTest {
   void rejectsTruncatedToken() {
     for (int end = 0; end < GOLDEN.length() - 2; end += 7) {
       var part = GOLDEN.substring(0, end);
-      assertThatThrownBy(() -> Invitation.parse(part))
+      assertThatThrownBy(() -> NodeInvitation.parse(part))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("copy the entire token that 'selvedge invite' printed");
     }

@@ -25,7 +25,7 @@ import java.util.Set;
  * Checks concurrently whether TCP and UDP packets reach some ports. A port responds if it accepts
  * or refuses the connection, or answers the datagram with data or with "port unreachable".
  */
-final class PortChecker {
+final class PortReachabilityChecker {
   /** The time after which a datagram is sent again, like a SYN (RFC 6298). */
   private static final int RESEND_MILLIS = 1_000;
 
@@ -41,7 +41,7 @@ final class PortChecker {
     boolean responded() throws IOException;
   }
 
-  private PortChecker(Selector selector, List<Port> ports) {
+  private PortReachabilityChecker(Selector selector, List<Port> ports) {
     this.selector = selector;
     this.unanswered = new LinkedHashSet<>(ports);
   }
@@ -55,7 +55,7 @@ final class PortChecker {
   static List<Port> unanswered(CommandRunner from, List<Port> ports, int timeoutMillis)
       throws IOException {
     try (var selector = Selector.open()) {
-      var checker = new PortChecker(selector, ports);
+      var checker = new PortReachabilityChecker(selector, ports);
       return from.call(() -> checker.check(timeoutMillis));
     }
   }

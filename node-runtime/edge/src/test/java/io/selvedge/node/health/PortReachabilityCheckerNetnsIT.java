@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.IpAddress;
-import io.selvedge.node.health.PortChecker.Port;
+import io.selvedge.node.health.PortReachabilityChecker.Port;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which reactions of a real kernel count as the response of a port. */
 @Tag("kernel")
-class PortCheckerNetnsIT {
+class PortReachabilityCheckerNetnsIT {
   @ParameterizedTest
   @CsvSource({"127.0.0.1, 192.0.2.1", "::1, 2001:db8::1"})
   void acceptsOnlyRefusalsOfTheDestination(String local, String unrouted) throws IOException {
@@ -36,7 +36,7 @@ class PortCheckerNetnsIT {
         var noRoute = new Port(tcp, IpAddress.parse(unrouted), 9);
         var ports = List.of(dropped, noRoute, closed, prohibited);
 
-        assertThat(PortChecker.unanswered(node.commands(), ports, 1_200))
+        assertThat(PortReachabilityChecker.unanswered(node.commands(), ports, 1_200))
             .containsExactly(dropped, noRoute, prohibited);
       }
     }

@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
  * fault while queries from the probe pod are not answered. No program is run while the rules are
  * unchanged and the queries are answered. Thread-safe.
  */
-public final class PodDnsMonitor implements AutoCloseable {
+public final class PodDnsRedirectManager implements AutoCloseable {
   /** The component name of the fault that is raised while pods get no DNS answers. */
   static final String PATH_FAULT = "pod-dns";
 
   static final String RULES_FAULT = "dns-rules";
 
-  private static final Logger LOG = LoggerFactory.getLogger(PodDnsMonitor.class);
+  private static final Logger LOG = LoggerFactory.getLogger(PodDnsRedirectManager.class);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(2);
 
   /**
@@ -88,7 +88,7 @@ public final class PodDnsMonitor implements AutoCloseable {
    *
    * @param hostChanges a counter of the changes to the host's network and to foreign firewall rules
    */
-  public PodDnsMonitor(
+  public PodDnsRedirectManager(
       CommandRunner host,
       ProbePodNamespace pod,
       FirewallDropLog drops,
@@ -97,7 +97,7 @@ public final class PodDnsMonitor implements AutoCloseable {
     this(host, pod, drops, problems, hostChanges, QUERY_TIMEOUT, LAST_QUERY_TIMEOUT);
   }
 
-  PodDnsMonitor(
+  PodDnsRedirectManager(
       CommandRunner host,
       ProbePodNamespace pod,
       FirewallDropLog drops,

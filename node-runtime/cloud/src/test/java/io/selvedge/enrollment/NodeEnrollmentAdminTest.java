@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests enrolling the demo's nodes, from the offline root key to the directories that the nodes
  * start from.
  */
-class NodeEnrollmentTest {
+class NodeEnrollmentAdminTest {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   @TempDir private Path temp;
@@ -73,7 +73,7 @@ class NodeEnrollmentTest {
   @Test
   void usesStoredDesiredStateWhenSourceIsKubernetes() throws IOException {
     enroll("cloud1");
-    var ofCluster = new NodeEnrollment(authority, authority.path(), UNREACHABLE_ISSUER);
+    var ofCluster = new NodeEnrollmentAdmin(authority, authority.path(), UNREACHABLE_ISSUER);
 
     assertThat(ofCluster.effectiveIntent())
         .isEqualTo(enrollment(UNREACHABLE_ISSUER).effectiveIntent());
@@ -99,7 +99,7 @@ class NodeEnrollmentTest {
     assertThatThrownBy(() -> enrollment(UNREACHABLE_ISSUER).enroll(directories("edge1")))
         .hasMessage("injected failure");
     assertThat(directory("edge1")).doesNotExist();
-    assertThat(NodeEnrollment.isIncomplete(directory("edge1"))).isTrue();
+    assertThat(NodeEnrollmentAdmin.isIncomplete(directory("edge1"))).isTrue();
     var registered = registered("edge1");
     Files.writeString(temp.resolve("enrolled/.edge1.half/node.p12"), "half");
 
@@ -107,7 +107,7 @@ class NodeEnrollmentTest {
 
     assertThat(NodeIdentity.load(directory("edge1")).signer().key()).isEqualTo(registered);
     assertThat(registered("edge1")).isEqualTo(registered);
-    assertThat(NodeEnrollment.isIncomplete(directory("edge1"))).isFalse();
+    assertThat(NodeEnrollmentAdmin.isIncomplete(directory("edge1"))).isFalse();
   }
 
   @Test
@@ -125,7 +125,7 @@ class NodeEnrollmentTest {
         .hasMessageContaining("will not be overwritten");
 
     assertThat(registered("edge1")).isEqualTo(key);
-    assertThat(NodeEnrollment.isIncomplete(directory("edge1"))).isFalse();
+    assertThat(NodeEnrollmentAdmin.isIncomplete(directory("edge1"))).isFalse();
   }
 
   @Test
@@ -166,14 +166,14 @@ class NodeEnrollmentTest {
         throw new IOException("injected failure");
       };
 
-  private NodeEnrollment.EnrollmentResult enroll(String... nodes) throws IOException {
+  private NodeEnrollmentAdmin.EnrollmentResult enroll(String... nodes) throws IOException {
     var journal = JournalSettings.parse("h2", "", authority.path());
     return enrollment(new OfflineNodeGrantIssuer(journal, new TreeSet<>()))
         .enroll(directories(nodes));
   }
 
-  private NodeEnrollment enrollment(NodeGrantWaiter issuer) {
-    return new NodeEnrollment(authority, temp.resolve("intent"), issuer);
+  private NodeEnrollmentAdmin enrollment(NodeGrantWaiter issuer) {
+    return new NodeEnrollmentAdmin(authority, temp.resolve("intent"), issuer);
   }
 
   private SortedMap<String, Path> directories(String... nodes) {
