@@ -56,8 +56,11 @@ class JournalPruningSchedulerTest {
     assertThat(problems.values())
         .singleElement()
         .asString()
-        .contains("failed to delete expired events", "snapshot", "check the database")
+        .contains("failed to delete expired events", "check the database")
         .hasLineCount(1);
+    assertThat(problems.values())
+        .flatMap(Problem::details)
+        .anyMatch(line -> line.contains("snapshot"));
 
     execute("ALTER TABLE hidden RENAME TO snapshot");
     assertNextPassAfter(Duration.ofHours(1));

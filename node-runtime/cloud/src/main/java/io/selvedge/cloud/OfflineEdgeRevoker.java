@@ -7,6 +7,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.status.ActiveProblems;
@@ -116,7 +117,10 @@ final class OfflineEdgeRevoker {
         revoke(soon, limit);
       }
     } catch (IOException failed) {
-      problems.set(CODE, Problem.warning("failed to revoke offline edges: " + failed.getMessage()));
+      problems.set(
+          CODE,
+          Problem.warning("failed to revoke offline edges")
+              .withDetails(TextFormatting.message(failed)));
     }
   }
 

@@ -11,6 +11,7 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeGrantWaiter;
 import io.selvedge.enrollment.RootKeyDirectory;
+import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.status.ActiveProblems;
@@ -177,7 +178,11 @@ class OfflineEdgeRevokerTest {
     run(119);
     Files.writeString(enrollment.authority().path().resolve("offline-seconds"), "limit x");
     run(10);
-    assertThat(warning()).contains("offline-seconds is corrupt");
+    assertThat(problems.all())
+        .flatMap(Problem::details)
+        .singleElement()
+        .asString()
+        .contains("offline-seconds is corrupt");
     assertThat(revoked()).isEmpty();
   }
 

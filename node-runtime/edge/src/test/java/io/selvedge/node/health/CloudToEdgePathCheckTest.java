@@ -15,6 +15,7 @@ import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +54,10 @@ class CloudToEdgePathCheckTest {
 
   @Test
   void reportsRunningEdgeWhosePodNetworkIsUnreachable() throws IOException {
-    assertThat(check(routed, runningEdge)).asString().contains("10.0.3.0/24", "flannel.1");
+    var problem = Objects.requireNonNull(check(routed, runningEdge));
+
+    assertThat(problem.message()).isEqualTo("pods cannot reach edges; the cause is unknown");
+    assertThat(problem.details()).asString().contains("10.0.3.0/24", "flannel.1");
   }
 
   @Test
