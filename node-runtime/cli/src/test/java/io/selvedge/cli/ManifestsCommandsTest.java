@@ -501,7 +501,8 @@ class ManifestsCommandsTest {
     }
     var time = "2026-11-22T10:00:00Z";
     var health = Map.of("state", "down", "cause", "no route", "since", time);
-    var down = Map.of("name", "edge1", "since", time, "health", health);
+    var down = Map.of("name", "edge1", "since", time, "health", health, "measured", Map.of());
+    var problem = Map.of("severity", "error", "message", "no route", "nodes", List.of("edge1"));
     var body =
         line.startsWith("GET /v1/status")
             ? Map.of(
@@ -509,13 +510,17 @@ class ManifestsCommandsTest {
                 time,
                 "desired",
                 desiredHash(),
-                "problems",
-                List.of(),
+                "sites",
+                List.of(Map.of("name", "edge1", "health", "down", "nodes", List.of("edge1"))),
                 "nodes",
                 List.of(down),
                 "tunnels",
                 List.of(Map.of("low", "edge1", "high", "edge2", "state", "lost", "since", time)))
             : Map.of(
+                "state",
+                "degraded",
+                "problems",
+                List.of(problem),
                 "nodes",
                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")
                     .map(ManifestsCommandsTest::healthyNode)
@@ -529,16 +534,7 @@ class ManifestsCommandsTest {
 
   private static Map<String, Object> healthyNode(String node) {
     return Map.of(
-        "node",
-        node,
-        "current",
-        true,
-        "health",
-        "healthy",
-        "reason",
-        "none",
-        "healthWithPeers",
-        "healthy");
+        "node", node, "current", true, "state", "healthy", "responded", true, "measured", Map.of());
   }
 
   private static String desiredHash() {
