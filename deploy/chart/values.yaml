@@ -128,7 +128,7 @@ agent:
 rollout:
   # The number or percentage of nodes that are updated at once. Never two of one site.
   maxUnavailable: 10%
-  # The number or percentage of nodes that may fail before the rollout stops.
+  # The number or percentage of edges and cloud agents that may fail before the rollout stops.
   maxFailed: 0
   # The labels of the nodes that are updated first. Without labels, the operator picks one node.
   canary: {}

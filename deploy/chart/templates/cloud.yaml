@@ -4,6 +4,8 @@
 {{- $_ := set (first $pod.initContainers) "image" (include "selvedge.strongswanImage" .) }}
 {{- $_ = set $node "image" (include "selvedge.cloudImage" .) }}
 {{- $_ = set $node "resources" .Values.connector.resources }}
+{{- /* Lets the operator create the successor of its own pod while a release waits for its canaries. */}}
+{{- $_ = set $node "lifecycle" (dict "preStop" (dict "sleep" (dict "seconds" 3))) }}
 
 {{- /* Selects the Node by name: other connectors have the same label. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}

@@ -10,6 +10,7 @@ import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.kube.model.RolloutSettings;
 import io.selvedge.kube.model.RolloutState;
+import io.selvedge.model.NodeRole;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -70,7 +72,7 @@ final class SimulatedRollout {
         new NodeFacts(
             name,
             name,
-            !name.equals(CONNECTOR),
+            Set.of(name.equals(CONNECTOR) ? NodeRole.CONNECTOR : NodeRole.EDGE),
             online,
             site,
             Map.of(),
@@ -112,7 +114,7 @@ final class SimulatedRollout {
           new AgentRollingUpdate(
                   nodes,
                   List.copyOf(pods.values()),
-                  _ -> "new",
+                  pod -> !pod.hash().equals("new"),
                   node -> down.containsKey(node) ? NodeHealth.UNRESPONSIVE : NodeHealth.HEALTHY,
                   settings,
                   now)

@@ -2,33 +2,44 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import static io.selvedge.kube.model.RolloutNode.State.BLOCKED;
+import static io.selvedge.kube.model.RolloutNode.State.BROKEN;
+import static io.selvedge.kube.model.RolloutNode.State.FAILED;
+import static io.selvedge.kube.model.RolloutNode.State.NEEDS_REPAIR;
+import static io.selvedge.kube.model.RolloutNode.State.OFFLINE;
+import static io.selvedge.kube.model.RolloutNode.State.PENDING;
+import static io.selvedge.kube.model.RolloutNode.State.RELAPSED;
+import static io.selvedge.kube.model.RolloutNode.State.STARTING;
+import static io.selvedge.kube.model.RolloutNode.State.UPDATED;
+import static io.selvedge.kube.model.RolloutNode.State.UPDATING;
+
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import io.selvedge.kube.model.RolloutNode.State;
 import io.selvedge.kube.model.RolloutState.NodeUpdate;
-import io.selvedge.kube.model.RolloutState.Stage;
-import io.selvedge.model.ImmutableCopies;
-import io.selvedge.model.Intent;
 import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Computes one round of the rolling update: first the canaries, then the other edges and cloud
  * agents in parallel, then one connector at a time, and last the operator's own pod.
  *
- * <p>A node is recorded in the {@link RolloutState} one round before its pod is deleted, so a
- * restarted operator resumes at the same point.
+ * <p>Each {@link RolloutNode} is in one state. An outdated pod is replaced if no {@link Rule}
+ * forbids it. The round depends only on its inputs, so the operator can restart at any time.
  */
 public final class AgentRollingUpdate {
   private static final int MAX_LISTED_NODES = 3;
@@ -38,18 +49,14 @@ public final class AgentRollingUpdate {
 
   private static final int MAX_WATCHED = 2_000;
 
-  /** The time for a new pod to start, which includes the download of its images. */
-  private static final int START_SECONDS = 1_800;
-
-  /** The time for which a node may be unhealthy while its new pod runs. */
-  private static final int RECOVERY_SECONDS = 240;
-
   /** The health of a node itself, to which offline peers make no difference. */
   public enum NodeHealth {
     HEALTHY,
     /** The node is starting, or has not applied the latest records. */
     SYNCING,
     DEGRADED,
+    /** The node reached no connector with its new settings, and uses the previous ones. */
+    REVERTED,
     UNRESPONSIVE
   }
 
@@ -62,406 +69,301 @@ public final class AgentRollingUpdate {
     COMPLETE
   }
 
-  /** The result of a round. The message shows the progress to users. */
+  /**
+   * The result of a round.
+   *
+   * @param message the progress, for users
+   * @param failures the reason for each node whose update has failed or whose pod is crashing
+   */
   public record Step(
-      RolloutState state, Set<AgentPod> deletions, String message, RolloutPhase phase) {}
+      RolloutState state,
+      Set<AgentPod> deletions,
+      String message,
+      RolloutPhase phase,
+      SortedMap<String, String> failures) {}
 
-  private final Map<String, NodeFacts> nodes;
-  private final Function<AgentPod, String> hash;
-  private final Function<String, NodeHealth> health;
+  /** The conditions for replacing a pod. */
+  private enum Rule {
+    CANARIES_FIRST,
+    STOP_AFTER_FAILURES,
+    UPDATE_CONNECTORS_ALONE,
+    MAX_UNAVAILABLE,
+    KEEP_A_WORKING_CONNECTOR,
+    ONE_NODE_PER_SITE
+  }
+
+  private final List<RolloutNode> nodes = new ArrayList<>();
+  private final List<RolloutNode> connectors;
   private final RolloutSettings settings;
   private final long now;
 
-  private final Map<String, AgentPod> pods = new TreeMap<>();
-  private final Map<String, NodeUpdate> updates = new LinkedHashMap<>();
-  private final Set<AgentPod> deletions = new LinkedHashSet<>();
-  private final List<AgentPod> candidates = new ArrayList<>();
-  private final List<AgentPod> notRunning = new ArrayList<>();
-  private final Set<String> updated = new HashSet<>();
-  private final Set<String> offline = new TreeSet<>();
+  private final Set<RolloutNode> canaries = new LinkedHashSet<>();
   private final Set<String> busySites = new HashSet<>();
-
-  /** The state of each node that is being updated, has failed, or cannot be updated yet. */
-  private final Map<String, String> updating = new TreeMap<>();
-
-  private final Map<String, String> failed = new TreeMap<>();
-  private final Map<String, String> blocked = new TreeMap<>();
+  private int updating;
+  private boolean canaryPassed;
+  private boolean isHalted;
 
   /**
    * Creates the update for one round.
    *
-   * @param agentPods the pods on the given nodes
-   * @param hash returns the desired template hash for a pod
+   * @param pods the pods on the given nodes
+   * @param isOutdated returns whether a pod differs from the desired release
    * @param health returns the health of a node by name; called only for nodes that may need
    *     attention
    * @param now the time in seconds since the epoch
    */
   public AgentRollingUpdate(
-      Map<String, NodeFacts> nodes,
-      List<AgentPod> agentPods,
-      Function<AgentPod, String> hash,
+      Map<String, NodeFacts> facts,
+      List<AgentPod> pods,
+      Predicate<AgentPod> isOutdated,
       Function<String, NodeHealth> health,
       RolloutSettings settings,
       long now) {
-    this.nodes = nodes;
-    this.hash = hash;
-    this.health = health;
     this.settings = settings;
     this.now = now;
-    for (var pod : agentPods) {
-      if (pod.phase() == Phase.UNPLACED && isOutdated(pod)) {
-        deletions.add(pod);
-      }
-      // A successor cannot be scheduled while the node has another pod.
-      pods.merge(pod.node(), pod, (a, b) -> a.phase() == Phase.UNPLACED ? b : a);
-    }
+    var byNode = new HashMap<String, AgentPod>();
+    // A successor cannot be scheduled while the node has another pod.
+    pods.forEach(
+        pod -> byNode.merge(pod.node(), pod, (a, b) -> a.phase() == Phase.UNPLACED ? b : a));
+    new TreeMap<>(facts)
+        .forEach((name, node) -> {
+          var pod = byNode.get(name);
+          boolean needsUpdate = pod != null && pod.phase() != Phase.DELETED && isOutdated.test(pod);
+          nodes.add(new RolloutNode(node, pod, needsUpdate, health));
+        });
+    connectors = select(nodes, node -> node.facts().isActiveConnector());
   }
 
   /** Returns the next step towards a release. Can be called only once. */
-  public Step nextStep(RolloutState previous, String release) {
-    boolean isSameRelease = release.equals(previous.release());
-    previous
-        .updates()
-        .forEach((name, update) ->
-            updates.put(name, isSameRelease ? update : update.enter(Stage.SUPERSEDED, now)));
-    updates.keySet().retainAll(nodes.keySet());
-    var all = ImmutableCopies.union(pods.keySet(), updates.keySet());
-    all.forEach(name -> observe(name, pods.get(name)));
+  public Step nextStep(RolloutState stored, String release) {
+    var previous = stored.towards(release, now);
+    nodes.forEach(node -> node.observe(previous, now));
+    nodes.removeIf(node -> node.pod() == null && node.update() == null && !node.facts().edge());
+    var candidates = new ArrayList<>(in(PENDING, BROKEN, NEEDS_REPAIR));
+    candidates.sort(
+        Comparator.comparingInt(AgentRollingUpdate::rank)
+            .thenComparing(node -> !previous.updates().containsKey(node.name())));
 
-    var canaries = all.stream().filter(this::isCanary).toList();
-    long observation = remainingObservation(canaries);
-    boolean canaryPassed =
-        (isSameRelease && previous.canaryPassed())
-            || release.equals(previous.proven())
-            || observation == 0;
-    int tolerated = RolloutSettings.count(settings.maxFailed(), all.size());
-    long unhealthy =
-        failed.size()
-            + updating.keySet().stream().filter(name -> isAt(name, Stage.RELAPSED)).count();
-    replaceNotRunning(
-        unhealthy <= tolerated && (canaryPassed || (!hasSelector() && updates.isEmpty())));
-    startUpdates(
-        Math.clamp(RolloutSettings.count(settings.maxUnavailable(), all.size()), 1, MAX_PARALLEL),
-        canaryPassed,
-        unhealthy > tolerated || (!canaryPassed && observation > 0));
+    long observation = previous.canaryPassed() ? 0 : observeCanaries(previous, candidates);
+    canaryPassed = observation == 0;
+    isHalted = exceedsTolerance(in(FAILED, RELAPSED), previous);
+    updating = in(UPDATING, RELAPSED).size();
+    in(STARTING, UPDATING, RELAPSED, FAILED).forEach(node -> busySites.add(node.site()));
 
-    var proven = previous.proven();
-    if (updating.isEmpty()
-        && unhealthy <= tolerated
-        && (canaryPassed || (updates.isEmpty() && all.stream().noneMatch(this::isOutdated)))) {
-      proven = release;
-      updates
-          .keySet()
-          .removeIf(name ->
-              node(name).kubeletReachable()
-                  ? updated.contains(name)
-                  : !isAt(name, Stage.SUPERSEDED));
-      // From now on, a tolerated failure that left its node offline is like any other outage.
-      failed.keySet().stream().filter(name -> !updates.containsKey(name)).forEach(offline::add);
-      offline.forEach(failed::remove);
+    var deletions = new LinkedHashSet<AgentPod>();
+    var waiting = reasons(in(BLOCKED, STARTING));
+    for (var node : candidates) {
+      var broken = Stream.of(Rule.values()).filter(rule -> !permits(rule, node)).findFirst();
+      if (broken.isEmpty()) {
+        updating++;
+        busySites.add(node.site());
+        if (node.start(previous.updates().get(node.name()), now)) {
+          deletions.add(Objects.requireNonNull(node.pod()));
+        }
+      } else if (broken.get() == Rule.ONE_NODE_PER_SITE) {
+        waiting.put(node.name(), "another node of its site is unavailable");
+      } else if (broken.get() == Rule.KEEP_A_WORKING_CONNECTOR) {
+        waiting.putAll(reasons(select(connectors, other -> !other.isAvailable())));
+      }
     }
-    updates.keySet().stream()
-        .filter(updated::contains)
-        .limit(canaryPassed ? Math.max(0, updates.size() - MAX_WATCHED) : 0)
+    return summarize(nextState(previous), deletions, waiting, observation);
+  }
+
+  private boolean permits(Rule rule, RolloutNode node) {
+    boolean isFailedConnector = node.isConnector() && !node.is(PENDING);
+    return switch (rule) {
+      // No canary can pass without a connector.
+      case CANARIES_FIRST ->
+          canaryPassed
+              || canaries.contains(node)
+              || (isFailedConnector && connectors.stream().allMatch(RolloutNode::isDown));
+      case STOP_AFTER_FAILURES -> !isHalted || isFailedConnector || node.is(NEEDS_REPAIR);
+      case UPDATE_CONNECTORS_ALONE ->
+          isFailedConnector
+              || (node.isConnector()
+                  ? updating == 0
+                  : connectors.stream().noneMatch(each -> each.is(UPDATING)));
+      case MAX_UNAVAILABLE ->
+          isFailedConnector
+              || updating < Math.clamp(count(settings.maxUnavailable()), 1, MAX_PARALLEL);
+      case KEEP_A_WORKING_CONNECTOR ->
+          isFailedConnector
+              || !connectors.contains(node)
+              || connectors.stream().allMatch(other -> other == node || canStandIn(other, node));
+      case ONE_NODE_PER_SITE -> node.isConnector() || !busySites.contains(node.site());
+    };
+  }
+
+  /** Returns whether a connector is at least as healthy as the one that is to be replaced. */
+  private static boolean canStandIn(RolloutNode other, RolloutNode replaced) {
+    return other.isAvailable() || (!replaced.isAvailable() && !other.isDown());
+  }
+
+  /** Failed edges do not stop a proven release, so that a rollback reaches all other nodes. */
+  private boolean exceedsTolerance(List<RolloutNode> failed, RolloutState state) {
+    return failed.stream().anyMatch(RolloutNode::isConnector)
+        || (!state.isProven() && failed.size() > count(settings.maxFailed()));
+  }
+
+  /** Orders the candidates. A broken connector comes first, because no edge recovers without it. */
+  private static int rank(RolloutNode node) {
+    if (node.isConnector()) {
+      return !node.is(PENDING) ? 0 : Objects.requireNonNull(node.pod()).isCloudPod() ? 5 : 4;
+    }
+    return node.is(NEEDS_REPAIR) ? 1 : node.isAvailable() ? 2 : 3;
+  }
+
+  /**
+   * Chooses the canaries among the nodes that the release changes: the labeled ones, or else one
+   * node. Returns the seconds for which they must remain healthy, or -1 if they are not all
+   * updated.
+   */
+  private long observeCanaries(RolloutState previous, List<RolloutNode> candidates) {
+    var agents = select(nodes, node -> !node.isConnector());
+    var changed = select(agents, node -> node.isOutdated() || node.update() != null);
+    if (changed.stream().allMatch(node -> node.is(OFFLINE))) {
+      boolean isInstalled = !previous.proven().isEmpty();
+      if (agents.stream().anyMatch(node -> node.is(UPDATED))
+          || (changed.isEmpty()
+              && (isInstalled || agents.stream().allMatch(node -> node.is(OFFLINE))))) {
+        return 0; // The release changes nothing that a canary could test.
+      }
+    }
+    if (settings.hasCanaryLabels()) {
+      if (agents.stream().noneMatch(this::isLabeled)) {
+        return -1;
+      }
+      canaries.addAll(select(changed, this::isLabeled));
+    }
+    if (canaries.isEmpty()) {
+      canaries.addAll(select(changed, RolloutNode::isTrying));
+    }
+    if (canaries.isEmpty()) {
+      candidates.stream().filter(node -> !node.isConnector()).findFirst().ifPresent(canaries::add);
+    }
+    var online = select(canaries, node -> !node.is(OFFLINE));
+    return online.isEmpty() || !online.stream().allMatch(node -> node.is(UPDATED))
+        ? -1
+        : online.stream()
+            .mapToLong(node ->
+                Objects.requireNonNull(node.update()).since() + settings.canarySeconds() - now)
+            .reduce(0, Math::max);
+  }
+
+  private RolloutState nextState(RolloutState previous) {
+    var updated = in(UPDATED);
+    boolean isProven =
+        canaryPassed
+            && !isHalted
+            && updating == 0
+            && updated.size() > in(BLOCKED, STARTING).size()
+            && in(PENDING).stream().noneMatch(RolloutNode::isConnector);
+    var updates = new TreeMap<String, NodeUpdate>();
+    for (var node : nodes) {
+      var update = node.update();
+      if (update != null) {
+        updates.put(node.name(), update);
+      }
+    }
+    updated.stream()
+        .map(RolloutNode::name)
+        .filter(updates::containsKey)
+        .sorted(Comparator.comparingLong(name -> Objects.requireNonNull(updates.get(name)).since()))
+        .limit(
+            isProven
+                ? updates.size()
+                : canaryPassed ? Math.max(0, updates.size() - MAX_WATCHED) : 0)
         .toList()
         .forEach(updates::remove);
+    return new RolloutState(
+        previous.release(),
+        isProven ? previous.release() : previous.proven(),
+        canaryPassed,
+        updates);
+  }
 
+  private Step summarize(
+      RolloutState state, Set<AgentPod> deletions, Map<String, String> waiting, long observation) {
+    var failed = in(FAILED);
+    var offline = in(OFFLINE);
+    int updated = in(UPDATED).size();
     var message =
         "%d of %d nodes updated, %d pending, %d offline"
                 .formatted(
-                    updated.size(),
-                    all.size(),
-                    all.size() - updated.size() - offline.size() - failed.size(),
+                    updated,
+                    nodes.size(),
+                    nodes.size() - updated - offline.size() - failed.size(),
                     offline.size())
             + (failed.isEmpty() ? "" : ", " + failed.size() + " failed");
+    boolean isIdle = updating == 0 && observation <= 0;
+    boolean lacksCanary =
+        !canaryPassed
+            && !in(PENDING, BROKEN, NEEDS_REPAIR).isEmpty()
+            && (waiting.isEmpty() || (!canaries.isEmpty() && offline.containsAll(canaries)));
     var phase = RolloutPhase.UPDATING;
-    if (failed.size() > tolerated
-        || (!failed.isEmpty() && updating.isEmpty() && (canaryPassed || observation <= 0))) {
+    if (exceedsTolerance(failed, state) || (isIdle && !failed.isEmpty())) {
       phase = RolloutPhase.STOPPED;
-      message += "; the rollout stopped at " + list(failed);
-    } else if (!updating.isEmpty()) {
-      message += "; updating " + list(updating);
-    } else if (!canaryPassed && observation > 0) {
+      message += "; the rollout stopped at " + list(reasons(failed));
+    } else if (updating > 0) {
+      message += "; updating " + list(reasons(in(UPDATING, RELAPSED)));
+    } else if (observation > 0) {
       message += ", observing the canary for up to %d min".formatted(Math.ceilDiv(observation, 60));
-    } else if (!candidates.isEmpty()
-        && (blocked.isEmpty() || (!canaryPassed && offline.containsAll(canaries)))) {
+    } else if (lacksCanary) {
       phase = RolloutPhase.STOPPED;
+      var expected = canaries.isEmpty() && !settings.hasCanaryLabels() ? offline : canaries;
       message +=
-          canaries.isEmpty()
+          expected.isEmpty()
               ? "; the rollout is paused because no edge or cloud agent has the labels in"
                   + " rollout.canary: label a node"
-              : "; the rollout is paused until a canary is online: " + list(canaries);
-    } else if (!blocked.isEmpty()) {
-      message += "; waiting for " + list(blocked);
+              : "; the rollout is paused until a canary is online: " + list(expected);
+    } else if (!waiting.isEmpty()) {
+      message += "; waiting for " + list(waiting);
     } else {
       phase = RolloutPhase.COMPLETE;
-      var later = offline.stream().filter(this::isOutdated).toList();
+      var later = select(offline, RolloutNode::isOutdated);
       message +=
           later.isEmpty()
               ? "; all pods are up to date"
               : "; the offline nodes are updated when they return: " + list(later);
     }
-    return new Step(
-        new RolloutState(release, proven, canaryPassed, updates), deletions, message, phase);
+    var failures =
+        select(nodes, node -> node.is(FAILED) || (!node.is(OFFLINE) && node.isFailing()));
+    return new Step(state, deletions, message, phase, reasons(failures));
   }
 
-  /** Classifies a node, and advances its update. */
-  private void observe(String name, @Nullable AgentPod pod) {
-    boolean online = node(name).kubeletReachable();
-    var update = updates.get(name);
-    if (pod != null && isOutdated(pod)) {
-      observeOutdated(pod, update);
-    } else if (update != null
-        && (online || update.stage() != Stage.SUPERSEDED)
-        && !hasLeftAsExpected(name)) {
-      advance(
-          name,
-          pod,
-          update.stage() == Stage.SUPERSEDED ? update.enter(Stage.STARTED, now) : update);
-    } else if (!online) {
-      offline.add(name);
-    } else if (pod != null
-        && pod.phase() == Phase.RUNNING
-        && (pod.ready() || health.apply(name) == NodeHealth.DEGRADED)) {
-      updated.add(name);
-    } else {
-      blocked.put(name, describe(pod));
-      if (!isFailing(pod)) {
-        busySites.add(site(name));
-      }
-    }
+  private boolean isLabeled(RolloutNode node) {
+    return settings.canary().matches(node.facts().labels());
   }
 
-  private void observeOutdated(AgentPod pod, @Nullable NodeUpdate update) {
-    var name = pod.node();
-    boolean online = node(name).kubeletReachable();
-    var state = online ? health.apply(name) : NodeHealth.UNRESPONSIVE;
-    boolean isRecorded = update != null && update.oldPod().equals(pod.uid());
-    if (isRecorded && state != NodeHealth.UNRESPONSIVE) {
-      deletions.add(pod);
-      markUpdating(name);
-      return;
-    }
-    if (isRecorded || (state == NodeHealth.HEALTHY && pod.ready())) {
-      updates.remove(name);
-    }
-    boolean isRepair =
-        updates.computeIfPresent(name, (_, each) -> each.enter(Stage.SUPERSEDED, now)) != null;
-    if (!online) {
-      offline.add(name);
-    } else if (pod.phase() != Phase.RUNNING && state == NodeHealth.UNRESPONSIVE) {
-      if (hasSelector() && isCanary(name)) {
-        updates.putIfAbsent(name, new NodeUpdate(Stage.SUPERSEDED, now, false, ""));
-      }
-      notRunning.add(pod);
-    } else if (isRepair || state == NodeHealth.HEALTHY || state == NodeHealth.DEGRADED) {
-      candidates.add(pod);
-    } else {
-      // The node may have just gone offline, which Kubernetes notices only after a minute.
-      blocked.put(name, describe(pod));
-    }
+  private int count(String limit) {
+    return RolloutSettings.count(limit, nodes.size());
   }
 
-  /**
-   * Replaces the outdated pods that serve no traffic, and so need not wait for their turn. They
-   * wait while the release may be broken, because they may just be starting after a reboot.
-   */
-  private void replaceNotRunning(boolean isTrusted) {
-    for (var pod : notRunning) {
-      if (isTrusted || isConnector(pod.node()) || updates.containsKey(pod.node())) {
-        deletions.add(pod);
-        markUpdating(pod.node());
-      } else {
-        blocked.put(pod.node(), describe(pod));
-      }
-    }
+  private List<RolloutNode> in(State... states) {
+    return select(nodes, node -> node.is(states));
   }
 
-  /** Stops watching an updated node that is offline and has the label that permits it. */
-  private boolean hasLeftAsExpected(String name) {
-    return Intent.isExpectedOffline(node(name).labels())
-        && (isAt(name, Stage.HEALTHY) || isAt(name, Stage.RELAPSED))
-        && !node(name).kubeletReachable()
-        && updates.remove(name) != null;
+  private static List<RolloutNode> select(
+      Collection<RolloutNode> nodes, Predicate<RolloutNode> filter) {
+    return nodes.stream().filter(filter).toList();
   }
 
-  private void advance(String name, @Nullable AgentPod pod, NodeUpdate update) {
-    boolean online = node(name).kubeletReachable();
-    var stage = update.stage() == Stage.HEALTHY ? Stage.RELAPSED : update.stage();
-    if (online && pod != null && pod.phase() == Phase.RUNNING) {
-      var state = health.apply(name);
-      if ((state == NodeHealth.HEALTHY && pod.ready())
-          || (state == NodeHealth.DEGRADED && !update.wasHealthy())) {
-        updates.put(name, update.enter(Stage.HEALTHY, now));
-        updated.add(name);
-        return;
-      }
-      stage = stage == Stage.STARTED ? Stage.RUNNING : stage;
-    }
-    var next = update.enter(stage, now);
-    updates.put(name, next);
-    boolean hasFailed =
-        !online
-            || isFailing(pod)
-            || (stage == Stage.RUNNING
-                && pod != null
-                && pod.phase() == Phase.RUNNING
-                && !pod.failure().isEmpty())
-            || now - next.since() > (stage == Stage.STARTED ? START_SECONDS : RECOVERY_SECONDS);
-    (hasFailed ? failed : updating)
-        .put(name, online ? describe(pod) : "it went offline after its update began");
-    busySites.add(site(name));
+  private static SortedMap<String, String> reasons(List<RolloutNode> nodes) {
+    var reasons = new TreeMap<String, String>();
+    nodes.forEach(node -> reasons.put(node.name(), node.describe()));
+    return reasons;
   }
 
-  /**
-   * Returns the seconds for which the canaries must remain healthy, or -1 if they are not all
-   * updated. Without a selector, the first node that this rollout has updated is the canary.
-   */
-  private long remainingObservation(List<String> canaries) {
-    if (!hasSelector()
-        && canaries.stream()
-            .allMatch(
-                name -> offline.contains(name) || !(updates.containsKey(name) || isOutdated(name)))
-        && (canaries.stream().anyMatch(updated::contains)
-            || canaries.stream().noneMatch(this::isOutdated))) {
-      return 0; // The release changes nothing that a canary could test.
-    }
-    var group =
-        canaries.stream()
-            .filter(name -> hasSelector() ? !offline.contains(name) : isAt(name, Stage.HEALTHY))
-            .toList();
-    return group.isEmpty() || !updated.containsAll(group)
-        ? -1
-        : group.stream()
-            .map(updates::get)
-            .filter(Objects::nonNull)
-            .mapToLong(update -> update.since() + settings.canarySeconds() - now)
-            .reduce(0, Math::max);
-  }
-
-  /**
-   * Starts as many updates as the limits allow. A node that an earlier release left unhealthy is
-   * repaired first, even while the rollout is halted.
-   */
-  private void startUpdates(int limit, boolean canaryPassed, boolean halted) {
-    candidates.sort(Comparator.comparingInt(this::rank));
-    boolean isConnectorBusy = updating.keySet().stream().anyMatch(this::isConnector);
-    for (var pod : candidates) {
-      var name = pod.node();
-      boolean isRepair = updates.containsKey(name);
-      boolean isAlone = isConnector(name) || !(canaryPassed || hasSelector());
-      boolean isDue =
-          isRepair
-              ? isConnector(name) || updating.size() < limit
-              : !halted
-                  && (canaryPassed || isCanary(name))
-                  && updating.size() < (isAlone ? 1 : limit);
-      if (!isDue || isConnectorBusy) {
-        continue;
-      }
-      if (busySites.contains(site(name))) {
-        blocked.put(name, "another node of its site is unavailable");
-        continue;
-      }
-      if (isRepair) {
-        deletions.add(pod);
-      } else {
-        updates.put(
-            name,
-            new NodeUpdate(
-                Stage.STARTED, now, health.apply(name) == NodeHealth.HEALTHY, pod.uid()));
-      }
-      markUpdating(name);
-      isConnectorBusy = isConnector(name);
-    }
-  }
-
-  /** Orders the candidates. A broken connector comes first, because no edge recovers without it. */
-  private int rank(AgentPod pod) {
-    if (updates.containsKey(pod.node())) {
-      return pod.isConnectorOrCloudPod() ? 0 : 1;
-    }
-    if (pod.isConnectorOrCloudPod()) {
-      return pod.isCloudPod() ? 5 : 4;
-    }
-    return health.apply(pod.node()) == NodeHealth.HEALTHY ? 2 : 3;
-  }
-
-  /** A running pod still shows its last failure, such as the reboot of its host. */
-  private static boolean isFailing(@Nullable AgentPod pod) {
-    return pod != null
-        && pod.phase() != Phase.DELETED
-        && pod.phase() != Phase.RUNNING
-        && !pod.failure().isEmpty();
-  }
-
-  private void markUpdating(String name) {
-    updating.put(name, describe(null));
-    busySites.add(site(name));
-  }
-
-  private String describe(@Nullable AgentPod pod) {
-    if (pod == null || pod.phase() == Phase.DELETED) {
-      return "its pod is being replaced";
-    }
-    if (!pod.failure().isEmpty()) {
-      return "pod %s: %s".formatted(pod.name(), pod.failure());
-    }
-    if (pod.phase() != Phase.RUNNING) {
-      return "its pod is starting";
-    }
-    return health.apply(pod.node()) == NodeHealth.UNRESPONSIVE
-        ? "its agent does not respond"
-        : "it is not healthy";
-  }
-
-  private static String list(Map<String, String> states) {
-    return list(
-        states.entrySet().stream()
+  private static String list(Map<String, String> reasons) {
+    return TextFormatting.abbreviate(
+        reasons.entrySet().stream()
             .map(each -> each.getKey() + " (" + each.getValue() + ")")
-            .toList());
+            .toList(),
+        MAX_LISTED_NODES);
   }
 
-  private static String list(List<String> items) {
-    return TextFormatting.abbreviate(items, MAX_LISTED_NODES);
-  }
-
-  private boolean isOutdated(String name) {
-    var pod = pods.get(name);
-    return pod != null && isOutdated(pod);
-  }
-
-  private boolean isOutdated(AgentPod pod) {
-    return pod.phase() != Phase.DELETED
-        && (!pod.hash().equals(hash.apply(pod))
-            || (!pod.isCloudPod()
-                && !pod.arguments().equals(AgentAnnotationTranslator.of(node(pod.node())))));
-  }
-
-  private boolean isAt(String name, Stage stage) {
-    var update = updates.get(name);
-    return update != null && update.stage() == stage;
-  }
-
-  private boolean hasSelector() {
-    return !settings.canary().requirements().isEmpty();
-  }
-
-  private boolean isCanary(String name) {
-    return !isConnector(name) && settings.canary().matches(node(name).labels());
-  }
-
-  /** A cloud node that is between two pods counts as a connector, because it may be one. */
-  private boolean isConnector(String name) {
-    var pod = pods.get(name);
-    return pod != null ? pod.isConnectorOrCloudPod() : !node(name).edge();
-  }
-
-  private String site(String name) {
-    return node(name).site().isEmpty() ? "/" + name : node(name).site();
-  }
-
-  private NodeFacts node(String name) {
-    return Objects.requireNonNull(nodes.get(name));
+  private static String list(Collection<RolloutNode> nodes) {
+    return TextFormatting.abbreviate(
+        nodes.stream().map(RolloutNode::name).toList(), MAX_LISTED_NODES);
   }
 }

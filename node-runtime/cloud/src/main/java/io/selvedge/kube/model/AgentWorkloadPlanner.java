@@ -3,19 +3,21 @@
 package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -24,6 +26,10 @@ import java.util.function.Function;
 /**
  * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets
  * that agents use to join.
+ *
+ * <p>The DaemonSets keep the last release that passed its canaries, so new nodes and recreated pods
+ * get that release. To give a node another release than its DaemonSet has, the operator creates the
+ * successor while the previous pod terminates. If it is too late, the DaemonSet's pod runs instead.
  */
 final class AgentWorkloadPlanner {
 
@@ -36,6 +42,14 @@ final class AgentWorkloadPlanner {
   /** The name of the Secret from which the first connector initializes the fabric. */
   private static final String AUTHORITY_SECRET = "authority";
 
+  /** The keys under which that ConfigMap stores the last release that passed its canaries. */
+  private static final String PASSED_WORKLOADS = "passedWorkloads";
+
+  private static final String PASSED_CLOUD_POD = "passedCloudPod";
+
+  /** The template hash of a cloud pod that the operator has created. */
+  private static final String HELD_BACK = "held-back";
+
   private static final int NOTES_MAX = 20;
 
   private static final String IGNORED_SECRET_NOTE =
@@ -47,6 +61,8 @@ final class AgentWorkloadPlanner {
    * builds all pod objects before it writes them.
    */
   private static final int NEW_PODS_MAX = 100;
+
+  private static final ObjectMapper JSON = new ObjectMapper();
 
   private final OperatorInputs facts;
   private final OperatorInputs.AgentPodSettings workloads;
@@ -61,6 +77,8 @@ final class AgentWorkloadPlanner {
 
   /** The pod templates of the desired DaemonSets, by component. */
   private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
+
+  private final String release;
 
   AgentWorkloadPlanner(
       OperatorInputs facts,
@@ -81,6 +99,7 @@ final class AgentWorkloadPlanner {
     if (!workloads.usesBarePods()) {
       addTemplate(PodTemplates.EDGE);
     }
+    this.release = release();
   }
 
   private void addTemplate(String component) {
@@ -88,8 +107,10 @@ final class AgentWorkloadPlanner {
   }
 
   OperatorReconcilePlan reconcile(
-      Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) {
-    var sets = KubernetesObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, daemonSets());
+      Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) throws IOException {
+    var passed = passedRelease();
+    var sets =
+        KubernetesObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, passed.daemonSets());
     var writes =
         new ArrayList<>(
             KubernetesObjectDiff.between(ManagedResourceKind.SECRET, live, invitations()));
@@ -101,26 +122,27 @@ final class AgentWorkloadPlanner {
               AUTHORITY_SECRET,
               authoritySecret.at("/metadata/uid").asText()));
     }
-    var state =
-        RolloutState.read(live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data"));
+    var state = RolloutState.read(stored());
+    var successors = successors(state, passed);
+    writes.addAll(0, successors);
     // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
-    // template.
+    // template. Successors are urgent, and must not wait until the nodes have been polled.
     boolean settled =
         sets.isEmpty()
+            && successors.isEmpty()
             && isSameRelease()
             && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
                 .allMatch(AgentWorkloadPlanner::isObserved);
-    var hashes = new HashMap<AgentPod, String>();
     var step =
         settled
             ? new AgentRollingUpdate(
                     facts.nodes(),
                     live.pods().stream().filter(this::isManaged).toList(),
-                    pod -> hashes.computeIfAbsent(pod, this::hashFor),
+                    this::isOutdated,
                     health,
                     workloads.rollout(),
                     now.getEpochSecond())
-                .nextStep(state, release())
+                .nextStep(state, release)
             : new AgentRollingUpdate.Step(
                 state,
                 Set.of(),
@@ -128,16 +150,94 @@ final class AgentWorkloadPlanner {
                     ? "waiting for Kubernetes to observe the updated DaemonSets"
                     : "the agent image in the Fabric resource differs from the image in the Helm"
                         + " release: change images with 'helm upgrade'",
-                RolloutPhase.UPDATING);
+                RolloutPhase.UPDATING,
+                new TreeMap<>());
     writes.addAll(
         KubernetesObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
     writes.addAll(sets);
-    step.deletions().forEach(pod -> writes.add(pod.deletion()));
-    live.pods().stream().filter(this::isObsolete).forEach(pod -> writes.add(pod.deletion()));
+    for (var pod : live.pods()) {
+      if (step.deletions().contains(pod)) {
+        writes.add(pod.deletion());
+        successor(pod, step.state(), passed).ifPresent(writes::add);
+      } else if (isObsolete(pod) || (settled && isUnwanted(pod, passed))) {
+        writes.add(pod.deletion());
+      }
+    }
     if (settled) {
-      writes.addAll(missingPods());
+      writes.addAll(missingPods(step.state(), passed));
     }
     return new OperatorReconcilePlan(writes, step.phase() != RolloutPhase.COMPLETE);
+  }
+
+  private JsonNode stored() {
+    return live.get(ManagedResourceKind.CONFIG_MAP, STATE_CONFIG_MAP).path("data");
+  }
+
+  /** Returns the planner of the last release that passed its canaries, or else this planner. */
+  private AgentWorkloadPlanner passedRelease() throws IOException {
+    if (!(JSON.readTree(stored().path(PASSED_WORKLOADS).asText()) instanceof ObjectNode spec)) {
+      return this;
+    }
+    spec.set("edges", workloads.spec().get("edges")); // One kind of pod replaces the other at once.
+    var settings = new OperatorInputs.AgentPodSettings(spec, workloads.generation());
+    return new AgentWorkloadPlanner(facts, settings, joinConfig, live);
+  }
+
+  /** Returns the successors that terminating pods need, and do not have yet. */
+  private List<KubeWriteRequest> successors(RolloutState state, AgentWorkloadPlanner passed)
+      throws IOException {
+    var served = live.nodesWithPod(pod -> pod.phase() != Phase.DELETED);
+    var successors = new ArrayList<KubeWriteRequest>();
+    for (var pod : live.pods()) {
+      if (isManaged(pod) && served.add(pod.node())) {
+        successor(pod, state, passed).ifPresent(successors::add);
+      }
+    }
+    return successors;
+  }
+
+  /** Returns the pod that must follow a deleted pod, if its DaemonSet would create another one. */
+  private Optional<KubeWriteRequest> successor(
+      AgentPod pod, RolloutState state, AgentWorkloadPlanner passed) throws IOException {
+    var set = live.get(ManagedResourceKind.DAEMON_SET, pod.component());
+    var node = node(pod);
+    ObjectNode template;
+    if (pod.isCloudPod()) {
+      // Helm has already given this DaemonSet the new release.
+      if (state.hasPassed(release)
+          || state.isTrying(node.name(), release)
+          || !(JSON.readTree(stored().path(PASSED_CLOUD_POD).asText()) instanceof ObjectNode held)
+          || KubernetesObjectDiff.hashOf(held).equals(hashFor(pod))) {
+        return Optional.empty();
+      }
+      template = KubernetesObjectDiff.withHash(held, HELD_BACK);
+    } else if (!set.isMissingNode()
+        && state.isTrying(node.name(), release)
+        && !passed.release.equals(release)) {
+      template = Objects.requireNonNull(templates.get(pod.component()));
+    } else {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new KubeWriteRequest.CreatePod(PodTemplates.successor(pod, node, template, set)));
+  }
+
+  /** Returns whether a pod that has not been scheduled is from neither release. */
+  private boolean isUnwanted(AgentPod pod, AgentWorkloadPlanner passed) {
+    return pod.phase() == Phase.UNPLACED
+        && isManaged(pod)
+        && !pod.hash().equals(HELD_BACK)
+        && isOutdated(pod)
+        && passed.isOutdated(pod);
+  }
+
+  private boolean isOutdated(AgentPod pod) {
+    return !pod.hash().equals(hashFor(pod))
+        || (!pod.isCloudPod() && !pod.arguments().equals(AgentAnnotationTranslator.of(node(pod))));
+  }
+
+  private NodeFacts node(AgentPod pod) {
+    return Objects.requireNonNull(facts.nodes().get(pod.node()));
   }
 
   /** Identifies the desired templates, without the parts that differ between nodes. */
@@ -243,8 +343,17 @@ final class AgentWorkloadPlanner {
         .limit(NOTES_MAX)
         .forEach(notes::add);
     maps.add(facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(STATE_CONFIG_MAP)));
+    boolean hasPassed = step.state().hasPassed(release);
     step.state()
         .writeTo(maps.getLast().putObject("data"))
+        .put(
+            PASSED_WORKLOADS,
+            hasPassed ? workloads.spec().toString() : stored().path(PASSED_WORKLOADS).asText())
+        .put(
+            PASSED_CLOUD_POD,
+            hasPassed
+                ? cloud.at("/spec/template").toString()
+                : stored().path(PASSED_CLOUD_POD).asText())
         .put(
             "state",
             step.phase() != RolloutPhase.COMPLETE || problems.isEmpty()
@@ -282,15 +391,18 @@ final class AgentWorkloadPlanner {
    * Returns the writes that create pods for bare edges that have none. A terminating pod also
    * blocks the creation, so that a node never has two pods.
    */
-  private List<KubeWriteRequest> missingPods() {
+  private List<KubeWriteRequest> missingPods(RolloutState state, AgentWorkloadPlanner passed) {
     var nodesWithPods = live.nodesWithPod(_ -> true);
     return facts.bareEdges().stream()
         .filter(node -> !nodesWithPods.contains(node.name()))
         .limit(NEW_PODS_MAX)
-        .<KubeWriteRequest>map(node ->
-            new KubeWriteRequest.CreatePod(
-                facts.ownedByFabric(PodTemplates.pod(node, templateOf(node)))))
+        .map(node -> (state.isTrying(node.name(), release) ? this : passed).createBarePod(node))
         .toList();
+  }
+
+  private KubeWriteRequest createBarePod(NodeFacts node) {
+    return new KubeWriteRequest.CreatePod(
+        facts.ownedByFabric(PodTemplates.pod(node, templateOf(node))));
   }
 
   /**
@@ -330,10 +442,7 @@ final class AgentWorkloadPlanner {
       return KubernetesObjectDiff.hashOf(cloud.at("/spec/template"));
     }
     var template = templates.get(pod.component());
-    return KubernetesObjectDiff.hashOf(
-        template != null
-            ? template
-            : templateOf(Objects.requireNonNull(facts.nodes().get(pod.node()))));
+    return KubernetesObjectDiff.hashOf(template != null ? template : templateOf(node(pod)));
   }
 
   private ObjectNode templateOf(NodeFacts edge) {

@@ -60,8 +60,12 @@ final class KubernetesObjectDiff {
    * field was removed.
    */
   static ObjectNode hashed(ObjectNode object) {
+    return withHash(object, digest(object.toString()));
+  }
+
+  static ObjectNode withHash(ObjectNode object, String hash) {
     var copy = object.deepCopy();
-    copy.withObject("/metadata/annotations").put(HASH_ANNOTATION, digest(object.toString()));
+    copy.withObject("/metadata/annotations").put(HASH_ANNOTATION, hash);
     return copy;
   }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
+import io.selvedge.model.NodeRole;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,6 @@ public record OperatorInputs(
   /**
    * The properties of a Kubernetes Node that the operator needs.
    *
-   * @param edge whether the node is an edge
    * @param kubeletReachable whether the kubelet is reporting to the API server
    * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without
    *     that prefix
@@ -86,7 +86,7 @@ public record OperatorInputs(
   public record NodeFacts(
       String name,
       String uid,
-      boolean edge,
+      Set<NodeRole> roles,
       boolean kubeletReachable,
       String site,
       Map<String, String> labels,
@@ -96,6 +96,15 @@ public record OperatorInputs(
       @Nullable String newMetricsAddress) {
     /** The Node annotation from which the chart's PodMonitor reads the address to scrape. */
     public static final String METRICS_ADDRESS = "selvedge.io/metrics-address";
+
+    boolean edge() {
+      return roles.contains(NodeRole.EDGE);
+    }
+
+    /** Returns whether edges may depend on the node, which a drained connector rules out. */
+    boolean isActiveConnector() {
+      return roles.contains(NodeRole.CONNECTOR) && !roles.contains(NodeRole.DRAINING);
+    }
   }
 
   Cni cni() {

@@ -7,6 +7,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.TextFormatting;
+import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,8 @@ public record OperatorReconcilePlan(List<KubeWriteRequest> writes, boolean reque
       JoinConfig joinConfig,
       LiveKubeObjects live,
       Function<String, AgentRollingUpdate.NodeHealth> health,
-      Instant now) {
+      Instant now)
+      throws IOException {
     var writes = new ArrayList<KubeWriteRequest>();
     for (var node : facts.nodes().values()) {
       if (node.newMetricsAddress() != null) {

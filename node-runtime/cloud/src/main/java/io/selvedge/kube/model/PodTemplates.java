@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.IntentAssembler;
@@ -127,6 +128,26 @@ final class PodTemplates {
         .put("name", name("agent", node, pod.toString()))
         .put("namespace", ManagedResourceKind.NAMESPACE);
     return pod;
+  }
+
+  /**
+   * Returns a pod that a DaemonSet accepts as its own. The scheduler places it when the previous
+   * pod has released the host port, and only if the node still has its role.
+   */
+  static ObjectNode successor(
+      AgentPod previous, NodeFacts node, ObjectNode template, JsonNode set) {
+    var pod = pod(node, template);
+    pod.withObject("/metadata").put("name", name(previous.component(), node, previous.uid()));
+    for (var term : pod.withArray(AFFINITY + "/nodeSelectorTerms")) {
+      term.withArrayProperty("matchFields")
+          .insertObject(0)
+          .put("key", "metadata.name")
+          .put("operator", "In")
+          .putArray("values")
+          .add(node.name());
+    }
+    return ownedBy(
+        pod, "apps/v1", "DaemonSet", previous.component(), set.at("/metadata/uid").asText());
   }
 
   /**

@@ -25,6 +25,10 @@ public record RolloutSettings(
         rollout.path("canarySeconds").asInt(30));
   }
 
+  boolean hasCanaryLabels() {
+    return !canary.requirements().isEmpty();
+  }
+
   /** Converts a limit to a number of nodes. A percentage is rounded down. */
   static int count(String limit, int nodes) {
     return limit.endsWith("%")

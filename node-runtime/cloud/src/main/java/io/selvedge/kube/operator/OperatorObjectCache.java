@@ -204,7 +204,7 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
             new NodeFacts(
                 name,
                 seen.uid(),
-                edge,
+                desired.roles(),
                 seen.kubeletReachable(),
                 desired.site(),
                 intent.labels(name),

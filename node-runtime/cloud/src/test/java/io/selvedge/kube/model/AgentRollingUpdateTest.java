@@ -11,11 +11,13 @@ import io.selvedge.kube.model.AgentRollingUpdate.NodeHealth;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.AgentRollingUpdate.Step;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
+import io.selvedge.model.NodeRole;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,11 @@ class AgentRollingUpdateTest {
     String failure = "";
     NodeHealth health = NodeHealth.HEALTHY;
     int pods;
+    Set<NodeRole> roles = Set.of(NodeRole.CONNECTOR);
+
+    /** Whether Kubernetes still shows the last readiness of the pod. */
+    boolean isCutOff;
+
     final Map<String, String> labels = new HashMap<>();
   }
 
@@ -197,6 +204,7 @@ class AgentRollingUpdateTest {
   void doesNotDeleteThePodOfANodeThatWasCutOffAMomentAgo() {
     assertThat(round().state().updates()).containsOnlyKeys("a1");
     host("a1").health = NodeHealth.UNRESPONSIVE;
+    host("a1").isCutOff = true;
     assertThat(waves()).containsExactly("a2", "b1 c1 d1", "b2", "hub");
     assertThat(round().phase()).isEqualTo(RolloutPhase.UPDATING);
     assertThat(round().message())
@@ -267,6 +275,70 @@ class AgentRollingUpdateTest {
   }
 
   @Test
+  void aRestartingConnectorWaitsForTheCanaryAndStopsTheRolloutIfItThenFails() {
+    settings.put("maxFailed", 5);
+    hosts.put("hub2", new Host());
+    crash("hub2");
+    assertThat(deletions()).isEqualTo("a1");
+    start("a1");
+    assertThat(deletions()).isEqualTo("hub2");
+    start("hub2");
+    crash("hub2");
+    assertStopped("the rollout stopped at hub2");
+  }
+
+  @Test
+  void aWorkingConnectorWaitsForAnOfflineOneUnlessThatIsDrained() {
+    hosts.put("hub2", new Host());
+    host("hub2").online = false;
+    assertThat(waves()).endsWith("b2 d1");
+    assertThat(round().message()).endsWith("waiting for hub2 (it is offline)");
+    host("hub2").roles = Set.of(NodeRole.CONNECTOR, NodeRole.DRAINING);
+    assertThat(waves()).containsExactly("hub");
+  }
+
+  @Test
+  void aConnectorIsNotReplacedIfTheOtherOneFailsAfterTheDecision() {
+    hosts.put("hub2", new Host());
+    List.of("a1", "a2", "b1", "b2", "c1", "d1").forEach(name -> host(name).release = "new");
+    assertThat(round().state().updates()).containsOnlyKeys("hub2");
+    host("hub").health = NodeHealth.SYNCING;
+    assertThat(deletions()).isEmpty();
+  }
+
+  @Test
+  void theOnlyConnectorIsRepairedBeforeTheCanaryThatNeedsIt() {
+    crash("hub");
+    assertThat(deletions()).isEqualTo("hub");
+  }
+
+  @Test
+  void aCanaryThatReturnsToItsPreviousSettingsStopsTheRolloutAtOnce() {
+    host("a1").health = NodeHealth.DEGRADED;
+    canaries("a1");
+    start(deletions()).health = NodeHealth.REVERTED;
+    assertStopped("a1 (it has returned to its previous settings)");
+  }
+
+  @Test
+  void anUnlabeledNodeIsTheCanaryIfTheReleaseChangesNoLabeledOne() {
+    canaries("a1");
+    host("a1").release = "new";
+    assertThat(waves()).containsExactly("a2", "b1 c1 d1", "b2", "hub");
+  }
+
+  @Test
+  void theFirstInstallationPassesOnlyWhenAnEdgeWorks() {
+    stored.removeAll();
+    release = "old";
+    List.of("a1", "a2", "b1", "b2", "c1", "d1").forEach(this::crash);
+    assertThat(round().state().canaryPassed()).isFalse();
+    assertThat(round().failures()).hasSize(6);
+    start("c1");
+    assertThat(round().state().canaryPassed()).isTrue();
+  }
+
+  @Test
   void theStateOfALargeFleetFitsIntoAConfigMap() {
     for (int edge = 0; edge < 10_000; edge++) {
       hosts.put((char) (0x4e00 + edge / 2) + "-" + edge, new Host());
@@ -322,6 +394,12 @@ class AgentRollingUpdateTest {
     return host;
   }
 
+  private void crash(String name) {
+    host(name).phase = Phase.WAITING;
+    host(name).failure = "exited with code 1";
+    host(name).health = NodeHealth.UNRESPONSIVE;
+  }
+
   private Host host(String name) {
     return Objects.requireNonNull(hosts.get(name));
   }
@@ -330,14 +408,14 @@ class AgentRollingUpdateTest {
     var nodes = new HashMap<String, NodeFacts>();
     var pods = new ArrayList<AgentPod>();
     hosts.forEach((name, host) -> {
-      boolean edge = !name.equals("hub");
+      boolean edge = !name.startsWith("hub");
       var uid = name + "-" + host.pods;
       nodes.put(
           name,
           new NodeFacts(
               name,
               name,
-              edge,
+              edge ? Set.of(NodeRole.EDGE) : host.roles,
               host.online,
               name.substring(0, 1),
               host.labels,
@@ -350,12 +428,14 @@ class AgentRollingUpdateTest {
               uid,
               uid,
               name,
-              edge ? PodTemplates.EDGE : PodTemplates.CLOUD,
+              edge
+                  ? PodTemplates.EDGE
+                  : name.equals("hub") ? PodTemplates.CLOUD : PodTemplates.CONNECTOR,
               host.release,
               List.of(),
               false,
               host.phase,
-              host.phase == Phase.RUNNING && host.health == NodeHealth.HEALTHY,
+              host.phase == Phase.RUNNING && (host.health == NodeHealth.HEALTHY || host.isCutOff),
               host.failure,
               0));
     });
@@ -363,7 +443,7 @@ class AgentRollingUpdateTest {
         new AgentRollingUpdate(
                 nodes,
                 pods,
-                _ -> release,
+                pod -> !pod.hash().equals(release),
                 name -> host(name).health,
                 RolloutSettings.of(settings),
                 now)
