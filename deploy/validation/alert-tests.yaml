@@ -138,3 +138,18 @@ tests:
       exp_annotations:
         summary: edge1 is running out of pod addresses
         description: Move pods to other nodes, or give the node a larger pod CIDR.
+- interval: 1m
+  input_series:
+  - { series: 'selvedge_problem{instance="cloud1",code="rollout",subject="rollouts/edge:2",severity="warning"}', values: 1x9 stale }
+  - { series: 'selvedge_problem{instance="cloud1",code="rollout-stopped",subject="rollouts/edge:2",severity="error"}', values: _x10 1x9 stale }
+  alert_rule_test:
+  - { alertname: SelvedgeRolloutStopped, eval_time: 9m }
+  - { alertname: SelvedgeProblem, eval_time: 18m }
+  - alertname: SelvedgeRolloutStopped
+    eval_time: 12m
+    exp_alerts:
+    - exp_labels: { severity: warning, subject: "rollouts/edge:2" }
+      exp_annotations:
+        summary: "rollouts/edge:2 has stopped"
+        description: Run 'selvedge doctor' to see the failed nodes. Repair them, or run 'selvedge rollback'.
+  - { alertname: SelvedgeRolloutStopped, eval_time: 22m }

@@ -270,6 +270,9 @@ spec:
                   metrics:
                     type: boolean
                     description: Whether the agents serve their metrics to pods in the cloud, at the address in the Node annotation selvedge.io/metrics-address.
+                  authorityHash:
+                    type: string
+                    description: The hash of the authority's pod template. The chart sets it, so that the Fabric is not Ready until a changed authority runs.
                   edges:
                     type: string
                     enum: [DaemonSet, Pods]

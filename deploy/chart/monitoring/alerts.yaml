@@ -6,12 +6,19 @@ groups:
   - alert: SelvedgeProblem
     expr: >-
       max by (code, subject)
-      (selvedge_problem{severity="error", code!~"site-offline|node-offline|conntrack|cluster"})
+      (selvedge_problem{severity="error", code!~"rollout-stopped|site-offline|node-offline|conntrack|cluster"})
     for: 5m
     labels: { severity: warning }
     annotations:
       summary: "{{ $labels.subject }} has the problem {{ $labels.code }}"
       description: Run 'selvedge doctor' to see the cause and how to fix it.
+  - alert: SelvedgeRolloutStopped
+    expr: max by (subject) (selvedge_problem{code="rollout-stopped"})
+    for: 1m
+    labels: { severity: warning }
+    annotations:
+      summary: "{{ $labels.subject }} has stopped"
+      description: Run 'selvedge doctor' to see the failed nodes. Repair them, or run 'selvedge rollback'.
   - alert: SelvedgeSiteOffline
     expr: max by (subject) (selvedge_problem{code="site-offline"})
     for: 5m

@@ -51,6 +51,7 @@ spec:
     image: {{ include "selvedge.edgeImage" . | quote }}
     strongswanImage: {{ include "selvedge.strongswanImage" . | quote }}
     edges: {{ .Values.agent.placement }}
+    authorityHash: {{ include (print $.Template.BasePath "/cloud.yaml") . | regexFind "selvedge.io/hash: .*" | trimPrefix "selvedge.io/hash: " | trimAll "\"" | quote }}
     {{- $resources := dict "edge" .Values.agent.resources "cloudAgent" .Values.cloudAgent.resources }}
     {{- if $cluster.authorityNode }}{{ $_ := set $resources "connector" .Values.connector.resources }}{{ end }}
     resources: {{ toJson $resources }}

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.Objects;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
@@ -34,8 +35,16 @@ public sealed interface Report {
   /**
    * Reports that the node process started. Reports that the previous process had not yet written to
    * disk are lost.
+   *
+   * @param version the version of the agent; empty if unknown
    */
-  record Started(AuditEventCause cause) implements Report {}
+  record Started(String version, AuditEventCause cause) implements Report {
+    private static final int MAX_VERSION_LENGTH = 64;
+
+    public Started {
+      version = TextTruncator.toLine(Objects.toString(version, ""), MAX_VERSION_LENGTH);
+    }
+  }
 
   /**
    * Reports that changed records resulted in a new plan for the node.

@@ -68,8 +68,8 @@ public final class ReportCodec {
             .setAt(reported.at().toEpochMilli())
             .setHlc(hlc(reported.hlc()));
     switch (reported.report()) {
-      case Report.Started(var cause) ->
-          proto.setStarted(StartedProto.newBuilder().setCause(cause(cause)));
+      case Report.Started(var version, var cause) ->
+          proto.setStarted(StartedProto.newBuilder().setVersion(version).setCause(cause(cause)));
       case Report.PlanChanged(int added, int removed, var cause) ->
           proto.setPlanChanged(
               PlanChangedProto.newBuilder()
@@ -128,7 +128,8 @@ public final class ReportCodec {
   private static Report report(TimestampedReportProto proto, Bytes raw)
       throws MalformedRecordException {
     return switch (proto.getReportCase()) {
-      case STARTED -> new Report.Started(cause(proto.getStarted().getCause()));
+      case STARTED ->
+          new Report.Started(proto.getStarted().getVersion(), cause(proto.getStarted().getCause()));
       case PLAN_CHANGED -> planChanged(proto.getPlanChanged());
       case TUNNEL -> tunnel(proto.getTunnel(), raw);
       case INVENTORY -> inventory(proto.getInventory());

@@ -419,7 +419,7 @@ class AuditReportOutboxTest {
   }
 
   private static Report decision(int number) {
-    return new Report.Started(AuditEventCause.of("decision " + number));
+    return new Report.Started("", AuditEventCause.of("decision " + number));
   }
 
   private static Report telemetry() {

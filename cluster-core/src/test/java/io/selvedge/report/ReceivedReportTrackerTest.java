@@ -123,7 +123,7 @@ class ReceivedReportTrackerTest {
   private static Batch batch(long epoch, long base, long first, long last) {
     var reports = new ArrayList<TimestampedAuditReport>();
     for (long number = first; number <= last; number++) {
-      reports.add(reported(new Report.Started(AuditEventCause.of("number " + number))));
+      reports.add(reported(new Report.Started("", AuditEventCause.of("number " + number))));
     }
     return new Batch(epoch, base, first, reports);
   }

@@ -70,12 +70,21 @@ class ReportCodecTest {
   }
 
   @Test
+  void transmitsTheVersionOfAStartedAgent() throws Exception {
+    var started = new Report.Started("0.2.0", AuditEventCause.of("why"));
+    var reported = new TimestampedAuditReport(Instant.EPOCH, HybridTimestamp.ZERO, started);
+
+    assertThat(ReportCodec.decode(ReportCodec.encode(reported))).isEqualTo(reported);
+  }
+
+  @Test
   void truncatesLongCause() {
     var cause = AuditEventCause.of("x".repeat(2_000), List.of("a", "b", "c", "d", "e"));
     assertThat(cause.rule()).hasSize(AuditEventCause.TEXT_MAX).endsWith("…");
     assertThat(cause.records()).containsExactly("a", "b", "c", "d");
     var reported =
-        new TimestampedAuditReport(Instant.EPOCH, HybridTimestamp.ZERO, new Report.Started(cause));
+        new TimestampedAuditReport(
+            Instant.EPOCH, HybridTimestamp.ZERO, new Report.Started("", cause));
     assertThat(ReportCodec.encode(reported).size()).isLessThan(400);
   }
 }

@@ -264,7 +264,7 @@ final class WireExamples {
     var cause =
         AuditEventCause.of("community line-1", List.of("NodeGrant beijing/5f0c8d2e-edge1@1.42"));
     return Stream.of(
-        new Report.Started(cause),
+        new Report.Started("", cause),
         new Report.PlanChanged(3, 1, cause),
         new Report.Tunnel(CLOUD1, Report.TunnelStage.RELAYED, Report.PathKind.RELAY, cause),
         new Report.RecordRejected("100.71.0.12", 7, cause),

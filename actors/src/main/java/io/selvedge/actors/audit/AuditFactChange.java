@@ -19,6 +19,8 @@ public record AuditFactChange(String part, @Nullable AuditedStateFact fact, bool
   /** The part for a node's health, and the prefix of the parts for a tunnel's health. */
   static final String HEALTH_PART = "health";
 
+  static final String VERSION_PART = "version";
+
   /** The prefix of the parts for the outages of a site's nodes. */
   static final String OFFLINE_PART = "offline ";
 
@@ -44,10 +46,12 @@ public record AuditFactChange(String part, @Nullable AuditedStateFact fact, bool
 
   /**
    * Returns whether the change takes effect after all earlier changes of its part, regardless of
-   * its timestamp. This applies to health and outages, which are reported in order but backdated.
+   * its timestamp. This applies to health and outages, which are reported in order but backdated,
+   * and to versions, which a node reports before its clock may be set.
    */
   boolean isAppendOnly() {
     return part.equals(HEALTH_PART)
+        || part.equals(VERSION_PART)
         || part.startsWith(HEALTH_PART + " ")
         || part.startsWith(OFFLINE_PART);
   }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(name = "allocation", value = AuditedStateFact.NodeAllocation.class),
   @JsonSubTypes.Type(name = "rejection", value = AuditedStateFact.AllocationRejection.class),
   @JsonSubTypes.Type(name = "health", value = AuditedStateFact.Health.class),
+  @JsonSubTypes.Type(name = "version", value = AuditedStateFact.AgentVersion.class),
   @JsonSubTypes.Type(name = "offline", value = AuditedStateFact.Offline.class),
   @JsonSubTypes.Type(name = "tunnel-end", value = AuditedStateFact.ReportedTunnelState.class),
   @JsonSubTypes.Type(name = "community", value = AuditedStateFact.CommunityDeclaration.class),
@@ -73,6 +74,9 @@ public sealed interface AuditedStateFact {
 
   /** The declaration of a Community, with the ids of its member nodes. */
   record CommunityDeclaration(List<String> members) implements AuditedStateFact {}
+
+  /** The version with which a node's agent has started. */
+  record AgentVersion(String version) implements AuditedStateFact {}
 
   /** The outage of a node, which belongs to the entity of its site. */
   record Offline(String node) implements AuditedStateFact {}

@@ -48,6 +48,8 @@ final class FabricAuditEventMapper {
           summarize("revoked key " + key + " blocked from reuse");
       case FabricEvent.EpochStarted(var epoch) ->
           summarize("authority epoch %d started".formatted(epoch));
+      case FabricEvent.RolloutChanged(var stage, var summary) ->
+          summarize(summary).asEvent("rollout-" + stage);
       case FabricEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
       case FabricEvent.Published(var record)
           when record.type().equals(RecordType.FABRIC_SETTINGS) ->

@@ -42,6 +42,7 @@ public record FabricStatus(
    * @param fabricAddress the node's fabric address, or null if none was allocated yet
    * @param problem the reason why the node's allocation was rejected, or null if there is no
    *     problem
+   * @param version the version with which the agent last started, or null
    * @param health the health that the node has reported for itself, or null
    * @param outage the recorded outage of the node, or null
    */
@@ -57,6 +58,7 @@ public record FabricStatus(
       @Nullable String fabricAddress,
       List<String> podCidrs,
       @Nullable String problem,
+      @Nullable String version,
       @Nullable NodeHealthPeriod health,
       @Nullable NodeHealthPeriod outage) {}
 

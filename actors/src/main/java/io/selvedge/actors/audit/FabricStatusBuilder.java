@@ -52,6 +52,7 @@ final class FabricStatusBuilder {
     private AuditedStateFact.@Nullable DeclaredNodeAttributes declared;
     private AuditedStateFact.@Nullable NodeAllocation addresses;
     private @Nullable String problem;
+    private @Nullable String version;
     private Instant since = Instant.EPOCH;
     private boolean connector;
 
@@ -85,6 +86,7 @@ final class FabricStatusBuilder {
     switch (dated.fact()) {
       case AuditedStateFact.ReportedTunnelState _ -> factsOfTunnel(id).add(dated);
       case AuditedStateFact.AllocationRejection value -> factsOfNode(id).problem = value.message();
+      case AuditedStateFact.AgentVersion value -> factsOfNode(id).version = value.version();
       case AuditedStateFact.Health value -> {
         if (value.reporter() == null) {
           factsOfNode(id).health = period(dated, value);
@@ -187,6 +189,7 @@ final class FabricStatusBuilder {
               addresses == null ? null : addresses.fabricAddress(),
               addresses == null ? List.of() : addresses.podCidrs(),
               facts.problem,
+              facts.version,
               facts.health,
               outages.get(node.name())));
     }

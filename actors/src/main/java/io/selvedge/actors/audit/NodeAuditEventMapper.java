@@ -85,6 +85,10 @@ final class NodeAuditEventMapper {
 
   private static AuditEventMapper read(Report report, ReporterAndTimestamps origin) {
     var summary = summarize(describe(report)).asEvent(eventName(report));
+    if (report instanceof Report.Started(var version, _) && !version.isEmpty()) {
+      var fact = new AuditedStateFact.AgentVersion(TextSanitizer.of(version));
+      summary = summary.withChanges(new AuditFactChange(AuditFactChange.VERSION_PART, fact, true));
+    }
     if (!(report instanceof Report.Health health)) {
       return summary.because(report.cause()).reportedBy(origin);
     }
@@ -121,7 +125,8 @@ final class NodeAuditEventMapper {
 
   private static String describe(Report report) {
     return switch (report) {
-      case Report.Started _ -> "node agent started";
+      case Report.Started(var version, _) ->
+          "node agent started" + (version.isEmpty() ? "" : " with version " + version);
       case Report.PlanChanged it ->
           "desired state changed: %d resources or peers added, %d removed"
               .formatted(it.added(), it.removed());

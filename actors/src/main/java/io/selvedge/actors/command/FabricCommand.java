@@ -93,6 +93,9 @@ public sealed interface FabricCommand extends EntityCommand {
   record Allocate(String uid, IntentVersion intentVersion, NodeAllocationRequest claim)
       implements FabricCommand {}
 
+  /** Adds a change of the agents' rollout to the history. */
+  record RecordRollout(String stage, String summary) implements FabricCommand {}
+
   /**
    * Delivers records that the Fabric entity published earlier and that nodes still store, so that
    * the entity can recover any that its journal has lost.

@@ -78,6 +78,13 @@ public final class FabricEntity
                       "cannot allocate addresses for uid %s: the fabric has not been created yet"
                           .formatted(allocate.uid())));
       case FabricCommand.PruneRemovedServices prune -> prune(state, prune);
+      case FabricCommand.RecordRollout(var stage, var summary) ->
+          new EntityCommandResult<>(
+              state instanceof Initialized
+                  ? List.of(new FabricEvent.RolloutChanged(stage, summary))
+                  : List.of(),
+              List.of(),
+              List.of());
       case RecoverLostRecords recovered -> recoverRecords(state, recovered);
       case ReportLostRecords stale -> recoverEntity(state, stale);
     };
@@ -150,6 +157,7 @@ public final class FabricEntity
       case KeysRegistered(var uid, var keys) -> state.with(allocations.withKeys(uid, keys));
       case KeyBlocked(var key) -> state.with(allocations.withRevokedKey(key));
       case EpochStarted(var epoch) -> state.with(state.published().inEpoch(epoch));
+      case FabricEvent.RolloutChanged _ -> state;
       case Recovered(var record) -> state.with(state.published().recovered(record));
       case Published(var record) -> state.with(state.published().with(record));
     };

@@ -83,6 +83,9 @@ public sealed interface FabricEvent {
    */
   record EpochStarted(long epoch) implements FabricEvent {}
 
+  /** A rollout of the agents started, stopped, resumed, finished or was rolled back. */
+  record RolloutChanged(String stage, String summary) implements FabricEvent {}
+
   /** A record that was missing from a restored journal was recovered from the fabric. */
   record Recovered(SignedRecord record) implements FabricEvent {}
 

@@ -48,7 +48,7 @@ class AuditEventMapperTest {
           return read(event).entry().message();
         })
         .containsExactly(
-            "node agent started",
+            "node agent started with version 0.1.0",
             "desired state changed: 3 resources or peers added, 1 removed",
             "tunnel path changed: on the LAN (peer uid-2)",
             "rejected records from 10.99.2.2 (7 times)",
@@ -91,9 +91,12 @@ class AuditEventMapperTest {
 
   @Test
   void roundTripsFactsThroughJson() {
+    var started = new Report.Started("0.2.0", AuditEventCause.of("the node agent started"));
     var facts =
-        EventExamples.events()
-            .flatMap(event -> read(event).changes().stream())
+        Stream.concat(
+                EventExamples.events().map(event -> read(event)),
+                Stream.of(new AuditEventFactory().nodeReport(1, started, 1)))
+            .flatMap(event -> event.changes().stream())
             .map(AuditFactChange::fact)
             .filter(fact -> fact != null)
             .toList();

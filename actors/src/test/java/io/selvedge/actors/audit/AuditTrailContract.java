@@ -269,7 +269,7 @@ abstract class AuditTrailContract {
             factory.tunnelHealth(2, 1, HealthChange.Level.DOWN, "FORWARD drops", 11),
             factory.nodeReport(2, new Report.Health(null, fault), 12),
             factory.nodeReport(
-                2, new Report.Started(AuditEventCause.of("the node agent started")), 14),
+                2, new Report.Started("", AuditEventCause.of("the node agent started")), 14),
             factory.foundAtStartup(2, 1, TunnelStage.ESTABLISHED, 14),
             factory.tunnelHealth(1, 2, HealthChange.Level.HEALTHY, "recovered", 20),
             factory.tunnelHealth(2, 1, HealthChange.Level.HEALTHY, "recovered", 20)));

@@ -47,7 +47,7 @@ class NodeReportHandlerTest {
   private static final Instant RECEIVED = AT.plusSeconds(1);
   private static final Report EMPTY_INVENTORY =
       new Report.PlannedPeerRange(null, new TreeSet<>(), true);
-  private static final Report STARTED = new Report.Started(AuditEventCause.of("a rule"));
+  private static final Report STARTED = new Report.Started("", AuditEventCause.of("a rule"));
 
   private final NodeEntity entity =
       new NodeEntity(NODE, new CheapSigner(FabricFixture.keys(99, 0).recordKey()));

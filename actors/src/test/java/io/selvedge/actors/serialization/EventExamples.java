@@ -174,6 +174,7 @@ public final class EventExamples {
         new FabricEvent.KeysRegistered("uid-1", KEYS),
         new FabricEvent.KeyBlocked(KEYS.recordKey()),
         new FabricEvent.EpochStarted(2),
+        new FabricEvent.RolloutChanged("started", "the rollout of edge:2 has started"),
         new FabricEvent.Recovered(record),
         new FabricEvent.Published(record));
   }
@@ -257,7 +258,7 @@ public final class EventExamples {
   /** Returns one example of every report type. */
   public static List<Report> reports() {
     return List.of(
-        new Report.Started(CAUSE),
+        new Report.Started("0.1.0", CAUSE),
         new Report.PlanChanged(3, 1, CAUSE),
         new Report.Tunnel(EDGE2, TunnelStage.MOVED, PathKind.LAN, CAUSE),
         new Report.RecordRejected("10.99.2.2", 7, CAUSE),

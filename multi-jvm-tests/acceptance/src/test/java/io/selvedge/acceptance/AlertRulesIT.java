@@ -17,6 +17,7 @@ class AlertRulesIT {
   static final Set<String> TESTED_ALERTS =
       Set.of(
           "SelvedgeCloudUnreachable",
+          "SelvedgeRolloutStopped",
           "SelvedgeConfirmationRequired",
           "SelvedgeIntentUnreadable",
           "SelvedgeConntrackTableFull",

@@ -20,6 +20,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.testing.ObservedFabric;
 import java.util.HashMap;
 import java.util.List;
@@ -28,6 +29,8 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +43,8 @@ final class FakeNodes implements Operator.OperatorHostNode {
   private final KubernetesClient admin;
   private final Set<String> unreachable = ConcurrentHashMap.newKeySet();
   private final Set<String> joined = ConcurrentHashMap.newKeySet();
+  private final List<String> history = new CopyOnWriteArrayList<>();
+  private volatile Consumer<RolloutReport> rollouts = _ -> {};
   private volatile @Nullable Intent wanted;
   private volatile @Nullable String trouble;
   private volatile JoinConfig.@Nullable PrivateEndpoint forConnectors;
@@ -120,6 +125,26 @@ final class FakeNodes implements Operator.OperatorHostNode {
   @Override
   public void reportError(@Nullable String why) {
     trouble = why;
+  }
+
+  /** Sets the receiver of the operator's reports. */
+  void onRollout(Consumer<RolloutReport> receiver) {
+    rollouts = receiver;
+  }
+
+  @Override
+  public void reportRollout(RolloutReport report) {
+    rollouts.accept(report);
+  }
+
+  /** Returns the stage and the image of each event that the operator has added to the history. */
+  List<String> history() {
+    return history;
+  }
+
+  @Override
+  public void recordRollout(RolloutReport report) {
+    history.add(report.stage() + " " + report.image());
   }
 
   @Override

@@ -270,6 +270,7 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
                 _ -> ApiResponse.ok(FabricHealth.EMPTY), Map::of, () -> 0),
             ControlLoopClock.SYSTEM);
     status.leader(true);
+    nodes.onRollout(status::updateRollout);
     var source =
         new KubernetesIntentSource(
             access,

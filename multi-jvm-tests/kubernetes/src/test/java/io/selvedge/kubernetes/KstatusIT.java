@@ -17,6 +17,8 @@ import io.selvedge.lab.ProcessRunner;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
+import io.selvedge.node.status.RolloutReport;
+import io.selvedge.node.status.RolloutReport.Stage;
 import io.selvedge.node.testing.ObservedFabric;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,11 +136,34 @@ spec: { type: ClusterIP }
         expect(cluster, CLUSTER, "Failed.*overlaps.*");
 
         patch(cluster, FABRIC, "workloads: { image: a, arguments: { proxy-mode: ipvs } }");
+        awaitReady(cluster, "2 RollingOut");
+        assertThat(of(cluster, FABRIC)).startsWith("InProgress");
+        var uid = cluster.kubectl("get", FABRIC, "-ojsonpath={.metadata.uid}");
+        status.updateRollout(
+            new RolloutReport(uid, 2, "a", Stage.STOPPED, false, "at node1", Map.of()));
+        expect(cluster, FABRIC, "Failed.*the rollout of a has stopped: at node1.*");
+        await()
+            .untilAsserted(() ->
+                assertThat(cluster.kubectl("get", "events", "--namespace=default"))
+                    .containsPattern("Warning +RolloutStopped .*the rollout of a has stopped"));
+        status.updateRollout(new RolloutReport(uid, 2, "a", Stage.RESUMED, true, "", Map.of()));
         expect(cluster, FABRIC, "Current.*");
+        patch(cluster, FABRIC, "workloads: { image: b }");
+        awaitReady(cluster, "3 RollingOut");
+        assertThat(of(cluster, FABRIC)).startsWith("InProgress");
         patch(cluster, FABRIC, "connectors: [{ node: missing, publicAddresses: [203.0.113.1] }]");
         expect(cluster, FABRIC, "Failed.*missing.*");
       }
     }
+  }
+
+  private static void awaitReady(ControlPlane cluster, String generationAndReason) {
+    var path =
+        "-ojsonpath={.status.observedGeneration} {.status.conditions[?(@.type=='Ready')].reason}";
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () -> assertThat(cluster.kubectl("get", FABRIC, path)).isEqualTo(generationAndReason));
   }
 
   private static void patch(ControlPlane cluster, String object, String spec) throws IOException {

@@ -213,6 +213,9 @@ class OperatorIT {
     settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
     nodes.unreachable().clear();
     settle(() -> !images().contains("one") && images().contains("edge1"));
+    assertThat(nodes.history())
+        .containsSubsequence("STARTED one", "FINISHED one", "STARTED broken", "STARTED two")
+        .containsOnlyOnce("STARTED broken", "STARTED two");
   }
 
   private void checkInvalidRolloutSettingsAreRejected() {

@@ -161,6 +161,7 @@ record ResourceDisplayRow(
             text(node.map(StatusReply.Node::health).map(FabricStatus.NodeHealthPeriod::state)));
         cells.put("ROLES", text(node.map(StatusReply.Node::roles)));
         cells.put("SITE", text(node.map(StatusReply.Node::site)));
+        cells.put("VERSION", text(node.map(StatusReply.Node::version)));
         cells.put("POD CIDRS", text(node.map(StatusReply.Node::podCidrs)));
         cells.put("COMMUNITIES", text(node.map(StatusReply.Node::communities)));
         cells.put("FABRIC ADDRESS", text(node.map(StatusReply.Node::fabricAddress)));

@@ -159,7 +159,7 @@ class AuthorityCommandsTest {
     assertThat(run("status")).isZero();
     assertThat(out.toString())
         .containsPattern("NODE +HEALTH ")
-        .containsPattern("edge1 +healthy ")
+        .containsPattern("edge1 +healthy .* 0.2.0 ")
         .containsPattern("edge2 +degraded ")
         .contains("! edge3: the node is not responding\n");
     out.getBuffer().setLength(0);
@@ -305,10 +305,10 @@ class AuthorityCommandsTest {
     assertThat(out.toString())
         .isEqualTo(
             """
-            NODE   HEALTH    TUNNELS         RECORDS
-            edge1  healthy   2 of 2 healthy  synced
+            NODE   HEALTH    TUNNELS         RECORDS   VERSION
+            edge1  healthy   2 of 2 healthy  synced    0.2.0
             edge2  degraded  1 of 1 healthy  outdated
-            edge3  unknown
+            edge3  unknown                             0.1.0
             ! edge2: cni: no such directory
             ! edge3: the node is not responding
               fix: check that its agent is running

@@ -91,11 +91,15 @@ public final class FabricStatusWithHealth {
     var nodes = new ArrayList<HealthModelInputs.Node>();
     var observations = new HashMap<String, NodeObservation>();
     var outages = new HashMap<String, Instant>();
+    var versions = new HashMap<String, String>();
     for (var node : status.nodes()) {
       var name = node.name();
       nodes.add(HealthModelInputs.Node.of(name, node.site(), node.roles()));
       if (node.outage() != null) {
         outages.put(name, node.outage().since());
+      }
+      if (node.version() != null) {
+        versions.put(name, node.version());
       }
       var own = node.health();
       var found = problems.computeIfAbsent(name, _ -> new ArrayList<>());
@@ -115,7 +119,7 @@ public final class FabricStatusWithHealth {
                 tunnels.getOrDefault(name, Map.of())));
       }
     }
-    return HealthModelInputs.recorded(nodes, observations, outages);
+    return HealthModelInputs.recorded(nodes, observations, outages, versions);
   }
 
   private static TunnelState state(FabricStatus.TunnelEnd end) {
@@ -140,6 +144,12 @@ public final class FabricStatusWithHealth {
   /** Returns the health of a node, or null if the node needs no agent. */
   public @Nullable NodeHealth node(String name) {
     return nodes.get(name);
+  }
+
+  /** Returns the last known version of a node's agent, or null. */
+  public @Nullable String version(String node) {
+    var result = nodes.get(node);
+    return result == null ? null : result.version();
   }
 
   /** Returns the time at which the last of a node's tunnels failed, or null if none has. */

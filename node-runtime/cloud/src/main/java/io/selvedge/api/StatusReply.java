@@ -44,6 +44,7 @@ public record StatusReply(
    *
    * @param fabricAddress null if no address was allocated yet
    * @param problem the reason why the node's allocation was rejected
+   * @param version the version of the agent, or its last known version; null if unknown
    * @param measured the values from the last query of the node
    * @param lastSeen the time at which the node last responded; null for a past time
    */
@@ -60,6 +61,7 @@ public record StatusReply(
       List<String> podCidrs,
       @Nullable String problem,
       FabricStatus.NodeHealthPeriod health,
+      @Nullable String version,
       NodeObservation.Measurements measured,
       @Nullable Instant lastSeen) {}
 
@@ -81,6 +83,7 @@ public record StatusReply(
                     each.podCidrs(),
                     each.problem(),
                     evaluated.period(each),
+                    evaluated.version(each.name()),
                     Optional.ofNullable(evaluated.node(each.name()))
                         .map(NodeHealth::measured)
                         .orElse(NodeObservation.Measurements.NONE),

@@ -11,6 +11,8 @@ import io.selvedge.actors.audit.JdbcAuditTrail;
 import io.selvedge.actors.audit.JournalPruningScheduler;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.ShardedEntityClient;
+import io.selvedge.actors.command.FabricCommand;
+import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.JournalDatabase;
 import io.selvedge.actors.persistence.JournalException;
@@ -33,6 +35,7 @@ import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
@@ -43,6 +46,7 @@ import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.DiagnosticsRequest.Health.Time;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.report.AuditReportSink;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedFabricView;
@@ -58,6 +62,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -89,6 +94,7 @@ public final class CloudAuthority implements EmbeddedAuthority {
   private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
 
   private volatile BiConsumer<Map<String, Instant>, FabricHealth> revoker = (_, _) -> {};
+  private volatile RolloutReport rollout = RolloutReport.NONE;
 
   private CloudAuthority(
       JournalDatabase journal,
@@ -306,6 +312,7 @@ public final class CloudAuthority implements EmbeddedAuthority {
                 TextFormatting.of(grant.podCidrs()),
                 null,
                 null,
+                null,
                 null))
         .sorted(Comparator.comparing(FabricStatus.Node::name))
         .toList();
@@ -385,6 +392,27 @@ public final class CloudAuthority implements EmbeddedAuthority {
     if (controller != null) {
       controller.updateClusterSet(status);
     }
+  }
+
+  @Override
+  public RolloutReport rollout() {
+    return isStatusWriter() ? rollout : RolloutReport.NONE;
+  }
+
+  /** Passes the operator's report to the health model and the status writer. Does not block. */
+  public void updateRollout(RolloutReport report) {
+    rollout = report;
+    if (controller != null) {
+      controller.updateRollout(report);
+    }
+  }
+
+  /** Adds a change of the rollout to the history of a fabric. Does not block. */
+  public CompletionStage<?> recordRollout(String fabric, RolloutReport report) {
+
+    var command =
+        new FabricCommand.RecordRollout(EnumNames.kebab(report.stage()), report.summary());
+    return entities.send(new CommandEnvelope(fabric, command));
   }
 
   /** Sets the derived Services that are added to an intent from a directory of manifests. */

@@ -23,6 +23,7 @@ import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.CloudNodeLoad;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -220,6 +221,12 @@ final class IntentController implements AutoCloseable {
   void updateClusterSet(MemberClusterConditions now) {
     if (status != null) {
       status.updateClusterSet(now);
+    }
+  }
+
+  void updateRollout(RolloutReport report) {
+    if (status != null) {
+      status.updateRollout(report);
     }
   }
 

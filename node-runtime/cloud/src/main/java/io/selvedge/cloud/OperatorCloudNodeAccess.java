@@ -16,6 +16,7 @@ import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.HashMap;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,7 @@ record OperatorCloudNodeAccess(
     implements Operator.OperatorHostNode {
 
   private static final String FAULT_KEY = "operator";
+  private static final int JOURNAL_TIMEOUT_SECONDS = 10;
 
   @Override
   public boolean isLeader() {
@@ -130,6 +133,23 @@ record OperatorCloudNodeAccess(
         .replyIfOk(FabricHealth.class)
         .map(FabricHealth::nodesByName)
         .orElseGet(TreeMap::new);
+  }
+
+  @Override
+  public void reportRollout(RolloutReport report) {
+    authority.updateRollout(report);
+  }
+
+  @Override
+  public void recordRollout(RolloutReport report) {
+    // A rollback must not depend on the database, so a failure loses only the event.
+    var _ =
+        authority
+            .recordRollout(host.identity().subject().cluster(), report)
+            .toCompletableFuture()
+            .orTimeout(JOURNAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .exceptionally(_ -> null)
+            .join();
   }
 
   @Override

@@ -71,6 +71,7 @@ final class ConsoleSnapshot {
       List<String> roles,
       NodeHealth.State state,
       @Nullable String cause,
+      @Nullable String version,
       Instant since,
       @Nullable Instant lastSeen,
       @Nullable String fabricAddress,
@@ -164,6 +165,7 @@ final class ConsoleSnapshot {
     private final FabricStatus.NodeHealthPeriod period;
     private final NodeHealth.State state;
     private final boolean expectedOffline;
+    private final @Nullable String version;
     private @Nullable TunnelState uplink;
     private boolean reportedLostUplink;
     private @Nullable String partition;
@@ -183,6 +185,7 @@ final class ConsoleSnapshot {
       this.site = sums.name();
       this.connector = node.roles().contains(NodeRole.CONNECTOR.toString());
       this.period = evaluated.period(node);
+      this.version = evaluated.version(node.name());
       var health = evaluated.node(node.name());
       this.state = health == null ? NodeHealth.State.UNKNOWN : health.state();
       this.expectedOffline = health != null && health.isExpectedOffline();
@@ -226,6 +229,7 @@ final class ConsoleSnapshot {
           node.roles(),
           state,
           period.cause(),
+          version,
           period.since(),
           seen == null && isOffline() ? period.since() : seen,
           node.fabricAddress(),

@@ -35,7 +35,7 @@ enum NodeListSortColumn {
       case NAME -> node.name();
       case STATE -> node.state();
       case SITE -> node.site();
-      case VERSION -> measured.version();
+      case VERSION -> node.version();
       case ADDRESS -> statistics.publicAddress();
       case NAT -> statistics.nat();
 

@@ -92,6 +92,8 @@ public final class SampleAuditHistory {
               .problem("edge1", PathHealth.HEALTHY, Problem.warning("traffic to edge3 is relayed"))
               .problem("edge2", PathHealth.DEGRADED, Problem.error("cni: no such directory"))
               .outdated("edge2")
+              .recordVersion("edge1", "0.2.0")
+              .recordVersion("edge3", "0.1.0")
               .source("edge3", NodeObservation.Source.NO_RESPONSE)
               .health());
     }

@@ -222,7 +222,7 @@ class DatabaseOutageTest {
       var report =
           number % BATCH == 0
               ? new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause)
-              : new Report.Started(cause);
+              : new Report.Started("", cause);
       return new TimestampedAuditReport(Instant.EPOCH, new HybridTimestamp(number, 0), report);
     }
 

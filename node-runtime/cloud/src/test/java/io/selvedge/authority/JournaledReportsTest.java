@@ -126,7 +126,7 @@ class JournaledReportsTest {
   private static boolean isGenerated(Report report) {
     return switch (report) {
       case Report.Tunnel _ -> true;
-      case Report.Started(var cause) -> cause.rule().startsWith("no ");
+      case Report.Started(_, var cause) -> cause.rule().startsWith("no ");
       default -> false;
     };
   }
@@ -137,7 +137,7 @@ class JournaledReportsTest {
         .<Report>mapToObj(number -> {
           var cause = AuditEventCause.of("no " + number);
           return number % 2 == 0
-              ? new Report.Started(cause)
+              ? new Report.Started("", cause)
               : new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
         })
         .toList();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.selvedge.actors.audit.AuditEventFactory;
+import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.Intent;
@@ -18,6 +19,7 @@ import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
+import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.NodeObservation;
@@ -30,6 +32,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -195,7 +198,7 @@ class ConsoleApiTest {
   }
 
   @Test
-  void sortsAndSearchesNodesByTheirStatistics() throws IOException {
+  void sortsAndSearchesNodesByTheirStatistics() throws Exception {
     measure("edge1", "0.2.0", "203.0.113.10", NatBehavior.SYMMETRIC, 9);
     measure("edge2", "0.1.0", "203.0.113.9", NatBehavior.NONE, 100);
     measure("edge3", "0.2.0", "198.51.100.1", NatBehavior.PORT_CHANGING, 20);
@@ -209,6 +212,8 @@ class ConsoleApiTest {
     assertThat(names("nodes?sort=address")).containsExactly("edge3", "edge2", "edge1", "cloud1");
     assertThat(names("nodes?sort=nat&order=descending&limit=1")).containsExactly("edge1");
     assertThat(names("nodes?q=0.2.0")).containsExactly("edge1", "edge3");
+    assertThat(get("node?name=edge1&at=" + minute(15)).at("/node/version").asText())
+        .isEqualTo("0.2.0");
     assertThat(names("nodes?q=port-changing")).containsExactly("edge3");
     assertThat(names("nodes?q=113.9")).containsExactly("edge2");
     assertThat(get("node?name=edge1&at=" + minute(5)).at("/node/statistics").isNull()).isTrue();
@@ -394,14 +399,17 @@ class ConsoleApiTest {
     }
   }
 
-  private void measure(String node, String version, String address, NatBehavior nat, long value) {
+  private void measure(String node, String version, String address, NatBehavior nat, long value)
+      throws SQLException {
+    var started = new Report.Started(version, AuditEventCause.of("the node agent started"));
+    console.write(console.events.nodeReport(Integer.parseInt(node.substring(4)), started, 10));
     console.statistics.put(
         node,
         new NodeStatistics(
             IpAddress.parse(address),
             nat,
             console.now.get(),
-            new Measurements(version, value, value, value, value, List.of(), null)));
+            new Measurements(value, value, value, value, List.of(), null)));
   }
 
   private List<String> names(String view) throws IOException {

@@ -126,6 +126,7 @@ final class ConsoleFixture implements AutoCloseable {
             List.of(),
             null,
             null,
+            null,
             null);
     server =
         new ConsoleServer(
@@ -151,7 +152,8 @@ final class ConsoleFixture implements AutoCloseable {
       }
       return ApiResponse.ok(
           HealthModel.evaluate(
-              HealthModelInputs.recorded(inputs.nodes(), observations, inputs.outages())));
+              HealthModelInputs.recorded(
+                  inputs.nodes(), observations, inputs.outages(), inputs.versions())));
     }
     if (request instanceof DiagnosticsRequest.Statistics) {
       return ApiResponse.ok(new NodeStatistics.ByNode(Map.copyOf(statistics)));

@@ -389,6 +389,7 @@ final class AkkaClusterStarter implements AutoCloseable {
       authority = opened;
       statusRegistry.setIntentSource(opened::intentSource);
       statusRegistry.setIntent(opened::intent);
+      statusRegistry.setRollout(opened::rollout);
       diagnostics.setAuditReader(opened::readRecordedHealth);
 
       component = opened.component().and(new NodeQueryResponder(this::handleRemoteQuery));

@@ -12,6 +12,7 @@ import io.selvedge.node.report.AuditReportSink;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.ActiveProblems;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.status.StaleDesiredStateReasons;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.record.SignedRecord;
@@ -60,6 +61,9 @@ public interface EmbeddedAuthority extends AutoCloseable {
 
   /** Returns whether Kubernetes reaches each node, by name, or nothing without Kubernetes. */
   Map<String, Boolean> kubelets();
+
+  /** Returns the report of the operator, which is empty unless the operator runs on this node. */
+  RolloutReport rollout();
 
   /** Returns the state of the manifest source, or empty if this node reads no manifests. */
   Optional<StaleDesiredStateReasons> intentSource();

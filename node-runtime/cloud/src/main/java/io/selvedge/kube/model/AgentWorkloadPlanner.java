@@ -10,6 +10,7 @@ import io.selvedge.kube.model.AgentPod.Phase;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -152,8 +153,11 @@ final class AgentWorkloadPlanner {
                         + " release: change images with 'helm upgrade'",
                 RolloutPhase.UPDATING,
                 new TreeMap<>());
+    var recorded = RolloutHistory.parse(stored().path("history").asText());
+    var history = settled ? recorded.after(release, step.phase()) : recorded;
     writes.addAll(
-        KubernetesObjectDiff.between(ManagedResourceKind.CONFIG_MAP, live, configMaps(step)));
+        KubernetesObjectDiff.between(
+            ManagedResourceKind.CONFIG_MAP, live, configMaps(step, history)));
     writes.addAll(sets);
     for (var pod : live.pods()) {
       if (step.deletions().contains(pod)) {
@@ -166,7 +170,26 @@ final class AgentWorkloadPlanner {
     if (settled) {
       writes.addAll(missingPods(step.state(), passed));
     }
-    return new OperatorReconcilePlan(writes, step.phase() != RolloutPhase.COMPLETE);
+    return new OperatorReconcilePlan(
+        writes,
+        step.phase() != RolloutPhase.COMPLETE,
+        settled ? report(step, history) : null,
+        !history.equals(recorded));
+  }
+
+  private RolloutReport report(AgentRollingUpdate.Step step, RolloutHistory history) {
+    // An authority that crashes cannot report its failure, so its successor must confirm a release.
+    boolean isAuthorityOutdated =
+        live.pods().stream().anyMatch(pod -> pod.isCloudPod() && isOutdated(pod));
+    return new RolloutReport(
+        facts.uid(),
+        workloads.generation(),
+        workloads.image(),
+        history.stage(),
+        step.phase() == RolloutPhase.COMPLETE
+            || (step.state().canaryPassed() && !isAuthorityOutdated),
+        step.message(),
+        step.failures());
   }
 
   private JsonNode stored() {
@@ -304,7 +327,7 @@ final class AgentWorkloadPlanner {
     return secrets;
   }
 
-  private List<ObjectNode> configMaps(AgentRollingUpdate.Step step) {
+  private List<ObjectNode> configMaps(AgentRollingUpdate.Step step, RolloutHistory history) {
     var maps = new ArrayList<ObjectNode>();
     var problems = nodeProblems();
     var notes = new ArrayList<>(problems.subList(0, Math.min(problems.size(), NOTES_MAX)));
@@ -361,6 +384,7 @@ final class AgentWorkloadPlanner {
                 : step.message() + ", but some nodes need attention: see the notes")
         .put("observed", workloads.generation() + "/" + cloud.at("/metadata/generation").asLong())
         .put("phase", step.phase().name())
+        .put("history", history.text())
         .put("ignoredSecret", isSecretIgnored ? IGNORED_SECRET_NOTE : "")
         .put("notes", String.join("\n", notes));
     return maps;

@@ -7,6 +7,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.TextFormatting;
+import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -15,14 +16,21 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one reconcile round of the operator: the API writes for the current state of the
  * cluster.
  *
  * @param requeue whether another round is needed even if no watched object changes
+ * @param rollout null if this round has not examined the pods
+ * @param isNewStage whether the history lacks the stage of the rollout
  */
-public record OperatorReconcilePlan(List<KubeWriteRequest> writes, boolean requeue) {
+public record OperatorReconcilePlan(
+    List<KubeWriteRequest> writes,
+    boolean requeue,
+    @Nullable RolloutReport rollout,
+    boolean isNewStage) {
 
   /** The number of host bits in an address block of Calico's default size. */
   private static final int BLOCK_BITS = 6;
@@ -65,12 +73,12 @@ public record OperatorReconcilePlan(List<KubeWriteRequest> writes, boolean reque
       writes.addAll(KubernetesObjectDiff.between(ManagedResourceKind.IP_POOL, live, pools(facts)));
     }
     if (facts.workloads() == null) {
-      return new OperatorReconcilePlan(writes, false);
+      return new OperatorReconcilePlan(writes, /* requeue= */ false, null, /* isNewStage= */ false);
     }
     var pods =
         new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live).reconcile(health, now);
     writes.addAll(pods.writes());
-    return new OperatorReconcilePlan(writes, pods.requeue());
+    return new OperatorReconcilePlan(writes, pods.requeue(), pods.rollout(), pods.isNewStage());
   }
 
   /**

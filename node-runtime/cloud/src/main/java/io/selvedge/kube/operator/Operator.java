@@ -18,6 +18,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,6 +55,7 @@ public final class Operator implements ControlLoop.Task {
   private final OperatorHostNode host;
   private Backoff requeues = BACKOFF;
   private @Nullable OperatorInputs known;
+  private RolloutReport reported = RolloutReport.NONE;
 
   /** The client whose watches run until the next round. */
   private @Nullable KubeResourceClient watching;
@@ -89,11 +91,18 @@ public final class Operator implements ControlLoop.Task {
         throws IOException;
 
     /**
-     * Polls all nodes over the fabric for their health, and blocks until the results are in.
+     * Polls all nodes over the fabric for their health, and blocks until the results are in. The
+     * results disregard the failures that the operator has reported.
      *
      * @param first the nodes for which the health in the audit log does not suffice
      */
     Map<String, NodeHealth> pollNodes(List<String> first);
+
+    /** Publishes the state of the rollout and of the agent pods. */
+    void reportRollout(RolloutReport report);
+
+    /** Adds the stage that the rollout has entered to the history. */
+    void recordRollout(RolloutReport report);
 
     /** Reports why the objects cannot be reconciled. Null clears the error. */
     void reportError(@Nullable String error);
@@ -128,6 +137,9 @@ public final class Operator implements ControlLoop.Task {
     var facts = facts();
     var backoff = notified || !Objects.equals(known, facts) ? BACKOFF : requeues;
     known = facts;
+    if (facts == null || facts.workloads() == null) {
+      host.reportRollout(RolloutReport.NONE);
+    }
     if (facts == null) {
       return RESYNC_INTERVAL;
     }
@@ -137,6 +149,19 @@ public final class Operator implements ControlLoop.Task {
     var live = api.list(facts.kinds());
     var listing = Duration.ofNanos(System.nanoTime() - start);
     var plan = reconcile(facts, live);
+    var rollout = plan.rollout();
+    if (rollout != null) {
+      // A round whose writes have failed must not repeat its event.
+      boolean isRepeated =
+          rollout.generation() == reported.generation() && rollout.stage() == reported.stage();
+      var restarting = live.nodesWithPod(pod -> !pod.ready() && !pod.failure().isEmpty());
+      reported = rollout.after(reported, restarting);
+      host.reportRollout(reported);
+      // The writes may delete the operator's own pod, so they come last.
+      if (plan.isNewStage() && !isRepeated) {
+        host.recordRollout(rollout);
+      }
+    }
     ServerSideApplier.writeAll(plan.writes(), host::isLeader, api::write);
     // Pause for four times as long as the listing took. In a large cluster some pod is
     // always changing, so rounds would otherwise run continuously and overload the API server.

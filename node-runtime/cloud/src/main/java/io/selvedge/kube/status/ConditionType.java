@@ -18,7 +18,10 @@ enum ConditionType {
   /** Indicates whether this generation is in effect. Helm and Flux wait for it. */
   READY("Ready"),
 
-  /** Is present while this generation is rejected, so that Helm and Flux stop waiting. */
+  /**
+   * Is present while this generation is rejected or its rollout is stopped, so that Flux and Helm
+   * fail.
+   */
   STALLED("Stalled");
 
   private final String typeName;

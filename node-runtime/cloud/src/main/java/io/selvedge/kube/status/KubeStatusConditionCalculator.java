@@ -15,6 +15,7 @@ import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.FabricProblem;
 import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -43,7 +44,11 @@ record KubeStatusConditionCalculator(
     IntentWithErrors desired,
     Set<String> locations,
     @Nullable FabricHealth poll,
-    Map<String, NodeHealth> reports) {
+    Map<String, NodeHealth> reports,
+    RolloutReport rollout) {
+  static final String ROLLOUT_STOPPED = "RolloutStopped";
+  static final String AGENT_FAILED = "AgentFailed";
+
   /** The reason for an offline edge that Kubernetes still considers reachable. */
   static final String DISCONNECTED = "NodesDisconnected";
 
@@ -56,13 +61,23 @@ record KubeStatusConditionCalculator(
    */
   private static final String CONNECTORS = "the connectors";
 
+  private static final StatusCondition ROLLING_OUT =
+      new StatusCondition(
+          Status.UNKNOWN,
+          "RollingOut",
+          "the canaries or the authority have not confirmed this generation yet; run 'selvedge"
+              + " rollout'");
+
   private static final StatusCondition NOT_POLLED =
       new StatusCondition(
           Status.UNKNOWN, "NotPolled", "the nodes cannot be polled for their health at the moment");
 
   KubeStatusConditionCalculator(
-      IntentWithErrors desired, Set<String> locations, @Nullable FabricHealth poll) {
-    this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName());
+      IntentWithErrors desired,
+      Set<String> locations,
+      @Nullable FabricHealth poll,
+      RolloutReport rollout) {
+    this(desired, locations, poll, poll == null ? Map.of() : poll.nodesByName(), rollout);
   }
 
   /** Two endpoints that should be able to reach each other, ordered by name. */
@@ -122,7 +137,7 @@ record KubeStatusConditionCalculator(
       default -> {}
     }
     if (!object.isNode() && !conditions.isEmpty()) {
-      var ready = new AcceptedConditionBuilder(desired).ready(object);
+      var ready = ready(object);
       conditions.put(ConditionType.READY, ready);
       if (ready.status() == Status.FALSE) {
         conditions.put(
@@ -131,6 +146,25 @@ record KubeStatusConditionCalculator(
       }
     }
     return conditions;
+  }
+
+  /** A valid Fabric is ready once the operator has verified the pods of the same generation. */
+  private StatusCondition ready(ObservedKubeObject object) {
+    var valid = new AcceptedConditionBuilder(desired).ready(object);
+    if (valid.status() != Status.TRUE || !object.hasWorkloads()) {
+      return valid;
+    }
+    if (!rollout.fabricUid().equals(object.uid()) || rollout.generation() != object.generation()) {
+      // A restarted operator needs a few seconds to repeat its result.
+      var stored = object.conditions().get(ConditionType.READY);
+      return stored != null && stored.generation() == object.generation()
+          ? stored.value()
+          : ROLLING_OUT;
+    }
+    if (rollout.isStopped()) {
+      return new StatusCondition(Status.FALSE, ROLLOUT_STOPPED, rollout.summary());
+    }
+    return rollout.verified() ? valid : ROLLING_OUT;
   }
 
   private StatusCondition accepted(ObservedKubeObject object) {
@@ -179,6 +213,8 @@ record KubeStatusConditionCalculator(
     }
     return switch (problem.code()) {
       case FabricProblem.NOT_JOINED -> "NotJoined";
+      case FabricProblem.ROLLOUT_STOPPED -> ROLLOUT_STOPPED;
+      case FabricProblem.AGENT_FAILED -> AGENT_FAILED;
       case FabricProblem.SITE_OFFLINE, FabricProblem.NODE_OFFLINE, FabricProblem.DISCONNECTED ->
           DISCONNECTED;
       default -> problem.tunnels().isEmpty() ? "NodeFault" : "TunnelsDegraded";
@@ -189,6 +225,9 @@ record KubeStatusConditionCalculator(
     var node = reports.get(name);
     if (node == null || node.traits().contains(HealthModelInputs.Trait.NOT_JOINED)) {
       return notJoined(List.of(name), null);
+    }
+    if (node.isBroken() && rollout.failures().containsKey(name)) {
+      return new StatusCondition(Status.FALSE, AGENT_FAILED, node.cause());
     }
     return switch (node.state()) {
       case OFFLINE -> new StatusCondition(Status.UNKNOWN, "Offline", "the node is offline");

@@ -17,6 +17,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.ApiResponse;
 import io.selvedge.node.diagnostics.DiagnosticsRequest;
 import io.selvedge.node.diagnostics.FabricHealth;
+import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.time.Duration;
@@ -82,6 +83,7 @@ public final class KubeStatusWriter
   private volatile List<Problem> rejections = List.of();
   private volatile List<Problem> nodeWarnings = List.of();
   private volatile @Nullable MemberClusterConditions clusterSet;
+  private volatile RolloutReport rollout = RolloutReport.NONE;
   private volatile boolean leader;
   private long polledHealthVersion;
   private Backoff pollBackoff = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(5));
@@ -209,6 +211,17 @@ public final class KubeStatusWriter
     }
   }
 
+  /** Updates the operator's report. Mere progress starts no round, which would poll the nodes. */
+  public void updateRollout(RolloutReport now) {
+    var before = rollout;
+    rollout = now;
+    if (now.isStopped()
+        ? !now.equals(before)
+        : !now.withoutProgress().equals(before.withoutProgress())) {
+      updates.release();
+    }
+  }
+
   /** Updates the problems of Nodes that are in effect nevertheless. */
   public void updateNodeWarnings(Collection<Problem> problems) {
     var now = List.copyOf(problems);
@@ -282,7 +295,8 @@ public final class KubeStatusWriter
         new KubeStatusConditionCalculator(
             intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
             snapshot.keySet(),
-            poll);
+            poll,
+            rollout);
     var found =
         debouncer.dueChanges(
             snapshot.values(),

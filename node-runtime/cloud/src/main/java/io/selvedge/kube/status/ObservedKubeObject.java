@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param name the object's name, as {@code namespace/name} for namespaced kinds
  * @param generation the object's {@code metadata.generation}; 0 for kinds that have none
  * @param declared the object's content, parsed like a manifest
+ * @param hasWorkloads whether the object is a Fabric whose agent pods the operator manages
  */
 record ObservedKubeObject(
     IntentObjectKind kind,
@@ -34,6 +35,7 @@ record ObservedKubeObject(
     String uid,
     long generation,
     IntentSourceReadResult.Snapshot declared,
+    boolean hasWorkloads,
     SortedMap<ConditionType, StoredCondition> conditions) {
   /**
    * The prefix that distinguishes Selvedge's condition types on a Node from those of other
@@ -67,6 +69,7 @@ record ObservedKubeObject(
         Objects.requireNonNullElse(metadata.getUid(), ""),
         Objects.requireNonNullElse(metadata.getGeneration(), 0L),
         declared,
+        object.get("spec", "workloads", "image") instanceof String,
         conditions(kind, fields(object.getAdditionalProperties().get("status"))));
   }
 
@@ -87,12 +90,18 @@ record ObservedKubeObject(
     return name.substring(name.indexOf('/') + 1);
   }
 
+  @Nullable Status statusOf(ConditionType type) {
+    var stored = conditions.get(type);
+    return stored == null ? null : stored.value().status();
+  }
+
   boolean isNode() {
     return kind == IntentObjectKind.NODE;
   }
 
   ObservedKubeObject withConditions(SortedMap<ConditionType, StoredCondition> newConditions) {
-    return new ObservedKubeObject(kind, name, uid, generation, declared, newConditions);
+    return new ObservedKubeObject(
+        kind, name, uid, generation, declared, hasWorkloads, newConditions);
   }
 
   /** Returns the status fields that Selvedge owns, in the format of the Kubernetes API. */

@@ -18,6 +18,12 @@ record StatusCondition(
     this(status, reason, message, null);
   }
 
+  /** Returns whether the operator has found a failure, which needs no confirmation over time. */
+  boolean isAgentFailure() {
+    return reason.equals(KubeStatusConditionCalculator.AGENT_FAILED)
+        || reason.equals(KubeStatusConditionCalculator.ROLLOUT_STOPPED);
+  }
+
   /** The status of a condition, spelled as in the Kubernetes API. */
   enum Status {
     TRUE("True"),

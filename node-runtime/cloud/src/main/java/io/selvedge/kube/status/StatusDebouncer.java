@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a changed status condition is written to Kubernetes.
@@ -123,7 +122,7 @@ final class StatusDebouncer {
         pending = new PendingStatus(found, due);
         pendingByType.put(type, pending);
       }
-      return !now.isBefore(pending.due());
+      return condition.isAgentFailure() || !now.isBefore(pending.due());
     }
   }
 
@@ -163,25 +162,24 @@ final class StatusDebouncer {
                       object.conditions().get(ConditionType.ACCEPTED))
                   || awaitsConfiguration(object),
               // A new message must not use up the write that a recovery needs.
-              health(next) == Status.FALSE && health(object) == Status.FALSE ? 2 : 1,
+              next.statusOf(ConditionType.HEALTHY) == Status.FALSE
+                      && object.statusOf(ConditionType.HEALTHY) == Status.FALSE
+                  ? 2
+                  : 1,
               now);
+      var change = new PendingKubeStatusUpdate(object, next);
       if (next.equals(object)) {
         nextCheck = earliest(nextCheck, limiter, now);
-      } else if (now.isBefore(nextAllowed)) {
+      } else if (now.isBefore(nextAllowed) && !change.isUrgent()) {
         nextCheck = nextCheck.isBefore(nextAllowed) ? nextCheck : nextAllowed;
       } else {
-        changes.add(new PendingKubeStatusUpdate(object, next));
+        changes.add(change);
         nextCheck = earliest(nextCheck, limiter, now);
       }
     }
     limiters.keySet().retainAll(existing);
     changes.sort(Comparator.comparing(change -> change.next().isNode()));
     return new DueChanges(List.copyOf(changes), nextCheck);
-  }
-
-  private static @Nullable Status health(ObservedKubeObject object) {
-    var health = object.conditions().get(ConditionType.HEALTHY);
-    return health == null ? null : health.value().status();
   }
 
   private static boolean awaitsConfiguration(ObservedKubeObject object) {
@@ -225,7 +223,7 @@ final class StatusDebouncer {
   void recordWritten(PendingKubeStatusUpdate change, Instant now) {
     var limiter = limiters.get(change.next().location());
     if (limiter != null) {
-      limiter.recordWrite(!awaitsConfiguration(change.before()), now);
+      limiter.recordWrite(!awaitsConfiguration(change.before()) && !change.isUrgent(), now);
     }
   }
 }

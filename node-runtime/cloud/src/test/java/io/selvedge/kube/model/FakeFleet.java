@@ -105,6 +105,10 @@ final class FakeFleet {
 
   /** Returns the writes of one round of a newly started operator. */
   List<KubeWriteRequest> plan() throws IOException {
+    return round().writes();
+  }
+
+  OperatorReconcilePlan round() throws IOException {
     var nodes = new TreeMap<String, NodeFacts>();
     hosts.forEach((name, host) ->
         nodes.put(
@@ -136,12 +140,11 @@ final class FakeFleet {
     var endpoint = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
     var pods = hosts.values().stream().flatMap(host -> host.pods.stream()).map(AgentPod::of);
     return OperatorReconcilePlan.of(
-            new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes),
-            new JoinConfig("00", "entrance", "audience", Map.of(), "id", List.of(), endpoint),
-            new LiveKubeObjects(objects, pods.toList()),
-            name -> host(name).isWorking() ? NodeHealth.HEALTHY : NodeHealth.UNRESPONSIVE,
-            Instant.ofEpochSecond(now))
-        .writes();
+        new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes),
+        new JoinConfig("00", "entrance", "audience", Map.of(), "id", List.of(), endpoint),
+        new LiveKubeObjects(objects, pods.toList()),
+        name -> host(name).isWorking() ? NodeHealth.HEALTHY : NodeHealth.UNRESPONSIVE,
+        Instant.ofEpochSecond(now));
   }
 
   void write(KubeWriteRequest write) {

@@ -43,6 +43,8 @@ final class FakeReportingFabric {
   private final Map<String, IntentSourceReadResult.Snapshot> objects = new TreeMap<>();
   private Set<String> propagatedMembers = Set.of("node0", "node1", "node2", "node3");
 
+  private boolean hasWorkloads;
+
   FakeReportingFabric() {
     add("fabrics/beijing", SampleManifests.fabricOf(-1));
     for (int i = 0; i < 4; i++) {
@@ -69,6 +71,10 @@ final class FakeReportingFabric {
         spec: { members: [%s] }
         """
             .formatted(String.join(", ", members)));
+  }
+
+  void addWorkloads() {
+    hasWorkloads = true;
   }
 
   void setPropagatedMembers(String... members) {
@@ -123,7 +129,10 @@ final class FakeReportingFabric {
   KubeStatusConditionCalculator calculator() {
     var members = Map.of("line-1", List.copyOf(propagatedMembers));
     return new KubeStatusConditionCalculator(
-        desired(), objects.keySet(), nodes.health().with(List.of(), members));
+        desired(),
+        objects.keySet(),
+        nodes.health().with(List.of(), members),
+        nodes.inputs().rollout());
   }
 
   /**
@@ -161,6 +170,9 @@ final class FakeReportingFabric {
             .withGeneration(plural.equals("nodes") ? null : 7L)
             .build());
     var fields = new HashMap<String, Object>();
+    if (kind == IntentObjectKind.FABRIC && hasWorkloads) {
+      fields.put("spec", Map.of("workloads", Map.of("image", "edge:2")));
+    }
     if (status != null) {
       fields.put("status", status);
     }

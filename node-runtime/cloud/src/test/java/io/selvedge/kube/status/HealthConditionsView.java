@@ -5,6 +5,7 @@ package io.selvedge.kube.status;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -20,7 +21,8 @@ public record HealthConditionsView(String fabric, String fabricMessage, Map<Stri
     for (int node = 4; node < health.nodes().size(); node++) {
       fabric.add("nodes/node" + node, SampleManifests.node(node));
     }
-    var calculator = new KubeStatusConditionCalculator(fabric.desired(), Set.of(), health);
+    var calculator =
+        new KubeStatusConditionCalculator(fabric.desired(), Set.of(), health, RolloutReport.NONE);
     Function<String, StatusCondition> condition =
         path ->
             Objects.requireNonNull(

@@ -9,6 +9,7 @@ import io.selvedge.kube.status.StatusCondition.Status;
 import io.selvedge.kube.status.StatusCondition.TunnelCount;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.HealthModelInputs;
+import io.selvedge.node.status.RolloutReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -115,7 +116,8 @@ class KubeStatusConditionCalculatorTest {
 
   @Test
   void isUnknownWhenNodesCannotBePolled() {
-    var withoutPoll = new KubeStatusConditionCalculator(fabric.desired(), Set.of(), null);
+    var withoutPoll =
+        new KubeStatusConditionCalculator(fabric.desired(), Set.of(), null, RolloutReport.NONE);
     assertThat(withoutPoll.of(fabric.object(LINE, Map.of())).get(ConditionType.HEALTHY))
         .extracting(condition -> Objects.requireNonNull(condition).status())
         .isEqualTo(Status.UNKNOWN);
@@ -208,7 +210,7 @@ class KubeStatusConditionCalculatorTest {
         fabric.desired().withRejections(List.of(Problem.error("it is wrong").withSubject(subject)));
 
     var conditions =
-        new KubeStatusConditionCalculator(desired, Set.of(FABRIC), null)
+        new KubeStatusConditionCalculator(desired, Set.of(FABRIC), null, RolloutReport.NONE)
             .of(fabric.object(FABRIC, Map.of()));
 
     assertThat(conditions.get(ConditionType.ACCEPTED))

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.kube.status.ObservedKubeObject.StoredCondition;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.HealthModelInputs;
+import io.selvedge.node.status.RolloutReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -135,7 +136,8 @@ class StatusDebouncerTest {
                   .withRejections(
                       List.of(Problem.error("it is wrong", "confirm " + i).withSubject(LINE))),
               Set.of(LINE),
-              null);
+              null,
+              RolloutReport.NONE);
       var changes = debouncer.dueChanges(List.of(line), rejecting::of, now, now).changes();
 
       assertThat(changes).hasSize(1);
@@ -173,7 +175,7 @@ class StatusDebouncerTest {
     fabric.report("node1", "node2");
     line =
         new ObservedKubeObject(
-            line.kind(), line.name(), line.uid(), 8, line.declared(), line.conditions());
+            line.kind(), line.name(), line.uid(), 8, line.declared(), false, line.conditions());
 
     var changes = debouncer.dueChanges(List.of(line), fabric.calculator()::of, now, now).changes();
 

@@ -58,7 +58,8 @@ class WarningEventScheduleTest {
 
   private void add(IntentObjectKind kind, String name, String uid) {
     var nothing = new IntentSourceReadResult.Snapshot(List.of(), List.of());
-    var object = new ObservedKubeObject(kind, "shop/" + name, uid, 0, nothing, new TreeMap<>());
+    var object =
+        new ObservedKubeObject(kind, "shop/" + name, uid, 0, nothing, false, new TreeMap<>());
     objects.put(object.location(), object);
     conditions.put(
         object.location(),

@@ -16,6 +16,7 @@ import io.selvedge.node.diagnostics.FabricHealth;
 import io.selvedge.node.diagnostics.NodeHealth;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -65,7 +66,7 @@ public final class DoctorCommand extends CliCommand {
   }
 
   private String text(FabricHealth health) {
-    var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS");
+    var table = new TextTable("NODE", "HEALTH", "TUNNELS", "RECORDS", "RTT", "LOSS", "VERSION");
     for (var node : health.nodes()) {
       var link = node.measured();
       table.row(
@@ -76,7 +77,8 @@ public final class DoctorCommand extends CliCommand {
               : "",
           node.responded() ? node.current() ? "synced" : "outdated" : "",
           link.roundTripMillis() == null ? "" : link.roundTripMillis() + " ms",
-          link.lossPercent() == null ? "" : link.lossPercent() + "%");
+          link.lossPercent() == null ? "" : link.lossPercent() + "%",
+          Objects.toString(node.version(), ""));
     }
     long offline = health.nodes().stream().filter(NodeHealth::isOffline).count();
     boolean hasDetails = health.problems().stream().anyMatch(each -> !each.details().isEmpty());

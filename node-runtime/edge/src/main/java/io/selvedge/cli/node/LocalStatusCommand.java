@@ -105,7 +105,7 @@ public final class LocalStatusCommand extends CliCommand {
 
   private static String text(NodeStatus status, @Nullable FabricHealth health) {
     var node =
-        new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS")
+        new TextTable("NODE", "HEALTH", "ROLES", "SITE", "FABRIC", "RECORDS", "VERSION")
             .row(
                 status.node(),
                 health == null
@@ -114,7 +114,8 @@ public final class LocalStatusCommand extends CliCommand {
                 TextFormatting.join(",", status.roles()),
                 Objects.toString(status.site(), ""),
                 Objects.toString(status.fabricAddress(), ""),
-                status.inSync() ? "synced" : "outdated");
+                status.inSync() ? "synced" : "outdated",
+                health == null ? "" : Objects.toString(health.nodes().getFirst().version(), ""));
     var tunnels =
         new TextTable("PEER", "HEALTH", "TUNNEL", "PATH", "RELAY", "KEY-EXCHANGE", "PROBLEM");
     for (var tunnel : status.tunnels()) {

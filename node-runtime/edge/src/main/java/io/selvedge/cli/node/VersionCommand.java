@@ -23,7 +23,7 @@ public final class VersionCommand extends CliCommand {
 
   @Override
   public Integer call() throws IOException {
-    var facts = new Output(BuildVersion.read(), Runtime.version().toString());
+    var facts = new Output(BuildVersion.CURRENT, Runtime.version().toString());
     var line = line();
     output.print(out(), () -> line, () -> facts);
     return ExitCode.DONE.code();
@@ -31,6 +31,6 @@ public final class VersionCommand extends CliCommand {
 
   /** Returns the version line, which every command's {@code --version} option also prints. */
   static String line() throws IOException {
-    return "selvedge %s (Java %s)%n".formatted(BuildVersion.read(), Runtime.version());
+    return "selvedge %s (Java %s)%n".formatted(BuildVersion.CURRENT, Runtime.version());
   }
 }

@@ -33,7 +33,8 @@ public sealed interface DiagnosticsRequest {
    * @param within the milliseconds after which a partial answer is returned; null to wait for all
    *     nodes
    * @param node the name of the only node or site to report; null for all
-   * @param query the comma-separated names of edges to query even in a large fabric
+   * @param query the comma-separated names of edges to query even in a large fabric. Only the
+   *     operator sets it, and gets a result without the rollout.
    */
   record Checks(@Nullable Integer within, @Nullable String node, @Nullable String query)
       implements DiagnosticsRequest {

@@ -24,6 +24,7 @@ import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Lookup;
 import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Path;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.paths.PeerPath;
 import java.io.IOException;
 import java.time.Duration;
@@ -262,7 +263,9 @@ public final class DiagnosticsService {
     Stream.of(Objects.toString(request.query(), "").split(",", -1))
         .limit(HealthInputsCollector.MAX_QUERIED_EDGES)
         .forEach(named::add);
-    var result = health.check(state, new QueryDeadline(request.within()), named);
+    // A node could never recover if the operator read its own verdict back.
+    var rollout = request.query() == null ? statusRegistry.rollout() : RolloutReport.NONE;
+    var result = health.check(state, new QueryDeadline(request.within()), named, rollout);
     return selected.isEmpty() ? result : result.only(selected);
   }
 

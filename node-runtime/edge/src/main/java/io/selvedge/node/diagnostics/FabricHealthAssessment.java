@@ -229,12 +229,24 @@ final class FabricHealthAssessment {
         node,
         state(node),
         cause == null ? "" : cause.nodes.contains(node) ? cause.problem.message() : cause.message(),
+        version(node),
         observation != null,
         observation != null && observation.current(),
         List.copyOf(node(node).traits()),
         peers.size(),
         peers.stream().filter(peer -> tunnelState(node, peer) != TunnelState.HEALTHY).toList(),
         observation == null ? NodeObservation.Measurements.NONE : observation.measured());
+  }
+
+  /** Returns the version from a query, or else from the audit log or an earlier query. */
+  private @Nullable String version(String node) {
+    var observation = inputs.observations().get(node);
+    var reported = observation == null ? null : observation.measured().version();
+    return observation != null
+            && observation.source() == NodeObservation.Source.QUERY
+            && reported != null
+        ? reported
+        : inputs.versions().getOrDefault(node, reported);
   }
 
   private FabricHealth.Site site(String name, List<String> members) {

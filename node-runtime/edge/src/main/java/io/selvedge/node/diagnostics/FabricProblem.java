@@ -34,6 +34,8 @@ public record FabricProblem(
   public static final String EXPECTED_OFFLINE = "expected-offline";
   public static final String NOT_JOINED = "not-joined";
   public static final String DISCONNECTED = "disconnected";
+  public static final String ROLLOUT_STOPPED = "rollout-stopped";
+  public static final String AGENT_FAILED = "agent-failed";
   static final String UNRESPONSIVE = "unresponsive";
   static final String OUTDATED = "outdated";
 

@@ -15,6 +15,7 @@ import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.paths.PathHealth;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,13 +130,17 @@ final class HealthInputsCollector {
       }
     }
     if (request.time() == DiagnosticsRequest.Health.Time.PRESENT) {
-      return evaluate(state, Map.of());
+      return evaluate(state, Map.of(), status.rollout());
     }
     var peers = peersOfDisconnectedEdges();
     var edges = limit(state, node -> needsRefresh(node) || isUnverified(node, peers));
     var deadline = new QueryDeadline(DiagnosticsRequest.MAX_TIMEOUT_MILLIS);
     var health =
-        query(state, deadline, node -> node.isConnectorOrAuthority() || edges.contains(node));
+        query(
+            state,
+            deadline,
+            node -> node.isConnectorOrAuthority() || edges.contains(node),
+            status.rollout());
     status.publish(health.summary());
     return health;
   }
@@ -188,7 +193,8 @@ final class HealthInputsCollector {
   }
 
   /** Queries all nodes. A large fabric queries only the named edges, and those with a fault. */
-  FabricHealth check(ViewAndPlan state, QueryDeadline deadline, Set<String> named) {
+  FabricHealth check(
+      ViewAndPlan state, QueryDeadline deadline, Set<String> named, RolloutReport rollout) {
     var view = state.view();
     boolean large = view.grants().size() - view.cloudGrants().size() > MAX_QUERIED_EDGES;
     if (large) {
@@ -198,11 +204,15 @@ final class HealthInputsCollector {
     return query(
         state,
         deadline,
-        node -> !large || !node.isEdge() || named.contains(node.name()) || faulty.contains(node));
+        node -> !large || !node.isEdge() || named.contains(node.name()) || faulty.contains(node),
+        rollout);
   }
 
   private FabricHealth query(
-      ViewAndPlan state, QueryDeadline deadline, Predicate<NodeGrant> selected) {
+      ViewAndPlan state,
+      QueryDeadline deadline,
+      Predicate<NodeGrant> selected,
+      RolloutReport rollout) {
 
     var queried =
         DiagnosticsService.visibleNodes(state).stream()
@@ -216,7 +226,7 @@ final class HealthInputsCollector {
     deadline
         .pending()
         .forEach(name -> answers.put(name, pending(recorded.observations().get(name))));
-    return evaluate(state, answers);
+    return evaluate(state, answers, rollout);
   }
 
   private static NodeObservation pending(@Nullable NodeObservation before) {
@@ -259,7 +269,8 @@ final class HealthInputsCollector {
         .thenApply(reply -> Map.entry(grant.name(), store(grant, reply)));
   }
 
-  private FabricHealth evaluate(ViewAndPlan state, Map<String, NodeObservation> answers) {
+  private FabricHealth evaluate(
+      ViewAndPlan state, Map<String, NodeObservation> answers, RolloutReport rollout) {
     var known = recorded;
     var view = state.view();
     var observations = new HashMap<>(known.observations());
@@ -292,7 +303,13 @@ final class HealthInputsCollector {
     var rejected = rejections.get();
     var inputs =
         new HealthModelInputs(
-            nodes(state, rejected), observations, known.outages(), problems, rejected);
+            nodes(state, rejected),
+            observations,
+            known.outages(),
+            known.versions(),
+            problems,
+            rejected,
+            rollout);
 
     var communities = new LinkedHashMap<String, List<String>>();
     for (var name : view.communities().keySet()) {

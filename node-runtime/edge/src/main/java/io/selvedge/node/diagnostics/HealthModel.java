@@ -38,6 +38,7 @@ public final class HealthModel {
 
     inputs.problems().forEach(problem -> fabric.cause(problem).namesNodes = true);
     fabric.observed.forEach(faults::addOwnProblems);
+    new RolloutRules(fabric, inputs.rollout()).addProblems();
     outages.addLostNodes(node -> !fabric.is(node, EDGE), null);
     outages.addLostNodes(node -> fabric.is(node, EDGE), outages.causeOfAllOutages());
     tunnels.explainTunnels();

@@ -5,6 +5,7 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
+import io.selvedge.node.status.RolloutReport;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodes the nodes that should exist, sorted by name
  * @param observations the observations, by the name of the observing node
  * @param outages the start of each outage that the audit log has, by node name
+ * @param versions the version with which each agent last started, by node name
  * @param problems the problems that belong to no node, such as those of remote clusters
  * @param rejections the parts of the desired state that were not accepted
  */
@@ -25,10 +27,12 @@ public record HealthModelInputs(
     List<Node> nodes,
     Map<String, NodeObservation> observations,
     Map<String, Instant> outages,
+    Map<String, String> versions,
     List<Problem> problems,
-    List<Problem> rejections) {
+    List<Problem> rejections,
+    RolloutReport rollout) {
 
-  public static final HealthModelInputs NONE = recorded(List.of(), Map.of(), Map.of());
+  public static final HealthModelInputs NONE = recorded(List.of(), Map.of(), Map.of(), Map.of());
 
   /** A property of a node that affects the meaning of its silence. */
   public enum Trait {
@@ -66,8 +70,12 @@ public record HealthModelInputs(
 
   /** Returns the inputs that the audit log has. */
   public static HealthModelInputs recorded(
-      List<Node> nodes, Map<String, NodeObservation> observations, Map<String, Instant> outages) {
-    return new HealthModelInputs(nodes, observations, outages, List.of(), List.of());
+      List<Node> nodes,
+      Map<String, NodeObservation> observations,
+      Map<String, Instant> outages,
+      Map<String, String> versions) {
+    return new HealthModelInputs(
+        nodes, observations, outages, versions, List.of(), List.of(), RolloutReport.NONE);
   }
 
   /** Returns a copy whose nodes have the traits that their present labels give them. */
@@ -78,6 +86,7 @@ public record HealthModelInputs(
                 node.with(
                     Trait.EXPECTED_OFFLINE,
                     intent != null && intent.isExpectedOffline(node.name())));
-    return new HealthModelInputs(labeled.toList(), observations, outages, problems, rejections);
+    return new HealthModelInputs(
+        labeled.toList(), observations, outages, versions, problems, rejections, rollout);
   }
 }

@@ -4,11 +4,13 @@ package io.selvedge.node.diagnostics;
 
 import io.selvedge.model.EnumNames;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The health of one node, without the problems that other nodes cause.
  *
  * @param cause the message of the problem that explains the state; empty if the node is healthy
+ * @param version the version of the agent, or its last known version; null if unknown
  * @param responded whether the node has a valid observation
  * @param current whether the node has applied the latest records
  * @param tunnels the number of tunnels to nodes that are not offline
@@ -18,6 +20,7 @@ public record NodeHealth(
     String node,
     State state,
     String cause,
+    @Nullable String version,
     boolean responded,
     boolean current,
     List<HealthModelInputs.Trait> traits,

@@ -5,6 +5,7 @@ package io.selvedge.node.diagnostics;
 import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
+import io.selvedge.node.status.BuildVersion;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.PathHealth;
@@ -55,7 +56,7 @@ public record NodeObservation(
 
   /** The codes of a node's errors. They become labels of metrics, and select alerts. */
   public static final Pattern NODE_CODE =
-      Pattern.compile("(?!cluster\\b|not-joined|[a-z]*-offline)[a-z][a-z0-9-]{0,31}");
+      Pattern.compile("(?!cluster\\b|rollout|not-joined|[a-z]*-offline)[a-z][a-z0-9-]{0,31}");
 
   /** The origin of an observation. */
   public enum Source {
@@ -96,6 +97,7 @@ public record NodeObservation(
    * @param lossPercent the loss of that tunnel
    */
   public record Measurements(
+      @Nullable String version,
       @Nullable Long dropped,
       @Nullable PolicyEnforcementSummary networkPolicy,
       boolean tcpFallback,
@@ -149,6 +151,7 @@ public record NodeObservation(
     var link = status.link();
     var measured =
         new Measurements(
+            BuildVersion.CURRENT,
             status.dropped(),
             PolicyEnforcementSummary.local(status),
             paths.values().stream().anyMatch(path -> path.details().tcp()),

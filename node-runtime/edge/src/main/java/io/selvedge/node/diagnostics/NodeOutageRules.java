@@ -29,7 +29,9 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
     for (var node : fabric.nodes.values()) {
       var name = node.name();
       var contact = Objects.requireNonNull(fabric.contacts.get(name));
-      if (contact == Contact.CONNECTED || !selected.test(name)) {
+      if (contact == Contact.CONNECTED
+          || fabric.mainCause.containsKey(name)
+          || !selected.test(name)) {
         continue;
       }
       fabric.states.put(
@@ -164,6 +166,7 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
     var sites =
         edges.stream()
             .filter(edge -> Collections.disjoint(edge.traits(), unusual))
+            .filter(edge -> !fabric.mainCause.containsKey(edge.name()))
             .filter(edge -> fabric.contacts.get(edge.name()) != Contact.UNRESPONSIVE)
             .map(HealthModelInputs.Node::site);
     if (sites.distinct().count() < 2) {

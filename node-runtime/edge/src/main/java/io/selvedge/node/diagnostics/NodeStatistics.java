@@ -40,7 +40,6 @@ public record NodeStatistics(
    * @param firewall the node's firewall fault, which may block the queries for it
    */
   public record Measurements(
-      @Nullable String version,
       @Nullable Long roundTripMillis,
       @Nullable Long lossPercent,
       @Nullable Long bytes,
@@ -48,7 +47,7 @@ public record NodeStatistics(
       List<NodeStatus.Uplink> uplinks,
       @Nullable Problem firewall) {
     public static final Measurements NONE =
-        new Measurements(null, null, null, null, null, List.of(), null);
+        new Measurements(null, null, null, null, List.of(), null);
   }
 
   /** The statistics of all nodes, by name. */

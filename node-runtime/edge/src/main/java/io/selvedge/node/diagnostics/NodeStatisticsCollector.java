@@ -11,7 +11,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.diagnostics.NodeStatistics.Measurements;
 import io.selvedge.node.diagnostics.NodeStatistics.NatBehavior;
-import io.selvedge.node.status.BuildVersion;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
@@ -24,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
@@ -126,15 +126,21 @@ public final class NodeStatisticsCollector {
               }));
     }
     var nodes = new HashMap<String, NodeStatistics>();
+    var settings = view.settings();
+    var connectors =
+        settings == null
+            ? Map.<RecordSubjectId, List<IpAddress>>of()
+            : settings.payload().connectors();
     view.grants()
         .forEach((node, grant) -> {
           var last =
               received.getOrDefault(
                   grant.payload().fabricAddress(), new Received(null, Measurements.NONE));
           var seen = view.observation(node);
+          var configured = connectors.getOrDefault(node, grant.payload().publicAddresses());
           var address =
-              seen == null
-                  ? grant.payload().publicAddresses().stream().findFirst().orElse(null)
+              seen == null || connectors.containsKey(node)
+                  ? configured.stream().findFirst().orElse(null)
                   : seen.payload().address();
           nodes.put(
               grant.payload().name(),
@@ -201,7 +207,6 @@ public final class NodeStatisticsCollector {
           drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
         }
         return new Measurements(
-            BuildVersion.read(),
             link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
             link.isMeasured() ? Math.round(100 * link.loss()) : null,
             bytes.sum(),

@@ -19,6 +19,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.status.BuildVersion;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.timer.AdaptiveTicker;
 import io.selvedge.replication.record.SignedEnvelope;
@@ -146,7 +147,9 @@ public final class ReportOutboxActor extends AbstractBehavior<ReportOutboxActor.
     if (found.corrupt()) {
       deps.statusRegistry().problems().set(OUTBOX, Problem.error(CORRUPT_MESSAGE));
     }
-    outbox.add(new Report.Started(AuditEventCause.of("the node agent started")), now());
+    outbox.add(
+        new Report.Started(BuildVersion.CURRENT, AuditEventCause.of("the node agent started")),
+        now());
     var sink = deps.sink();
     this.gateway =
         sink == null

@@ -201,6 +201,7 @@ public final class NodeStatusRegistry {
   private volatile Supplier<Optional<StaleDesiredStateReasons>> intentSource = Optional::empty;
   private volatile FabricHealthSummary fabricHealth = FabricHealthSummary.NONE;
   private volatile Supplier<@Nullable Intent> intent = () -> null;
+  private volatile Supplier<RolloutReport> rollout = () -> RolloutReport.NONE;
   private final ConcurrentSkipListMap<String, Supplier<QueueStats>> queues =
       new ConcurrentSkipListMap<>();
   private volatile OutboxStatus reports = new OutboxStatus(null, null);
@@ -423,6 +424,15 @@ public final class NodeStatusRegistry {
   /** Returns the intent in effect, or null if this node has not read any manifests. */
   public @Nullable Intent intent() {
     return intent.get();
+  }
+
+  /** Sets the supplier of {@link #rollout}. */
+  public void setRollout(Supplier<RolloutReport> supplier) {
+    rollout = supplier;
+  }
+
+  public RolloutReport rollout() {
+    return rollout.get();
   }
 
   public void publish(FabricHealthSummary health) {

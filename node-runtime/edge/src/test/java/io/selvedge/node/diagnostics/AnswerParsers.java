@@ -20,7 +20,8 @@ public final class AnswerParsers {
               HealthModelInputs.Node.of("a", "a", List.of("edge")),
               HealthModelInputs.Node.of("b", "b", List.of("connector")));
       Json.write(
-          HealthModel.evaluate(HealthModelInputs.recorded(nodes, Map.of("a", reply), Map.of())));
+          HealthModel.evaluate(
+              HealthModelInputs.recorded(nodes, Map.of("a", reply), Map.of(), Map.of())));
       return;
     } catch (IllegalArgumentException otherReply) {
       /* The text may be a path instead. */

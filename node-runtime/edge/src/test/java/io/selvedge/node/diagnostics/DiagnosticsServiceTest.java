@@ -10,7 +10,9 @@ import io.selvedge.driver.PortTester;
 import io.selvedge.json.Json;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.node.status.BuildVersion;
 import io.selvedge.node.status.NodeStatusRegistry;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.testing.JsonSchemas;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.paths.PathHealth;
@@ -289,6 +291,26 @@ class DiagnosticsServiceTest {
   }
 
   @Test
+  void showsFailedAgentToEveryoneButTheOperator() {
+    var report =
+        new RolloutReport(
+            "uid", 2, "edge:2", RolloutReport.Stage.STOPPED, false, "", Map.of("node1", "crashed"));
+    Objects.requireNonNull(statusRegistries.get(0)).setRollout(() -> report);
+    markApplied(0);
+
+    var shown = cloud.answer(new DiagnosticsRequest.Checks(null)).reply(FabricHealth.class);
+    var polled =
+        cloud.answer(new DiagnosticsRequest.Checks(null, null, "")).reply(FabricHealth.class);
+
+    assertThat(shown.nodes().get(1).cause()).startsWith("the rollout of edge:2 has stopped");
+    assertThat(polled.problems()).noneMatch(each -> each.message().contains("rollout"));
+    assertThat(polled.nodes())
+        .filteredOn(NodeHealth::responded)
+        .map(NodeHealth::version)
+        .containsOnly(BuildVersion.CURRENT);
+  }
+
+  @Test
   void reportsLocalCauseWhenQueryCannotBeSent() throws IOException {
     var starting =
         new DiagnosticsService(
@@ -331,6 +353,7 @@ class DiagnosticsServiceTest {
                 NodeObservation.recorded(PathHealth.HEALTHY, List.of(), Map.of()),
                 "node2",
                 NodeObservation.recorded(PathHealth.DEGRADED, fault, Map.of())),
+            Map.of(),
             Map.of());
     var _ =
         connector.answer(

@@ -12,6 +12,8 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
 import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.node.status.RolloutReport;
+import io.selvedge.node.status.RolloutReport.Stage;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.paths.PathHealth;
 import java.time.Instant;
@@ -22,6 +24,8 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests a full mesh of the connector c, e1 and e2 at the site plant, and e3 at the site shop. */
 class HealthModelTest {
@@ -45,6 +49,61 @@ class HealthModelTest {
     assertThat(fabric.health().problems()).isEmpty();
     assertThat(fabric.health().state()).isEqualTo(NodeHealth.State.HEALTHY);
     assertThat(fabric.health().nodes()).allMatch(NodeHealth::passes);
+  }
+
+  @ParameterizedTest
+  @EnumSource(NodeObservation.Source.class)
+  void neverCallsCrashingAgentHealthy(NodeObservation.Source source) {
+    fabric.source("e3", source).rollout(rollout(Stage.FINISHED, "e3"));
+
+    assertThat(onlyProblem().message()).isEqualTo("e3: the agent has failed: exited with code 1");
+    assertThat(unhealthy()).containsExactly("e3 degraded");
+    assertThat(fabric.health().state()).isEqualTo(NodeHealth.State.DEGRADED);
+  }
+
+  @Test
+  void doesNotCallCrashingAgentsOfflineAfterARecordedOutage() {
+    EDGES.forEach(edge -> fabric.switchOff(edge).recordOutage(edge, SINCE));
+    fabric.rollout(rollout(Stage.FINISHED, "e1", "e2", "e3"));
+
+    assertThat(onlyProblem().code()).isEqualTo(FabricProblem.AGENT_FAILED);
+    assertThat(unhealthy()).containsExactly("e1 down", "e2 down", "e3 down");
+  }
+
+  @Test
+  void countsFailedNodesTheirFaultsAndTunnelsUnderTheStoppedRollout() {
+    breakTunnels("e3");
+    fabric
+        .problem("e3", PathHealth.DOWN, FIREWALL)
+        .source("e1", NodeObservation.Source.NO_RESPONSE);
+    fabric.rollout(rollout(Stage.STOPPED, "e1", "e3"));
+
+    assertThat(onlyProblem().toProblem())
+        .hasToString(
+            "the rollout of edge:2 has stopped: 1 of 4 (affects 3 tunnels);"
+                + " repair the failed nodes, or run 'selvedge rollback'");
+    assertThat(onlyProblem().subject()).isEqualTo("rollouts/edge:2");
+    assertThat(onlyProblem().details())
+        .contains("e1: pod e1-x: exited with code 1", "e3: " + FIREWALL);
+    assertThat(unhealthy()).containsExactly("e1 degraded", "e3 down");
+  }
+
+  @Test
+  void keepsOfflineSiteAndItsLastVersionDuringARollout() {
+    fabric.switchOff("e3").mark("e3", Trait.KUBELET_UNREACHABLE).recordVersion("e3", "0.1.0");
+    fabric.rollout(rollout(Stage.STARTED, "e3"));
+
+    assertThat(fabric.health().problems())
+        .map(FabricProblem::message)
+        .containsExactly("the rollout of edge:2 has started: 1 of 4", "site shop (e3) is offline");
+    assertThat(fabric.health().state()).isEqualTo(NodeHealth.State.HEALTHY);
+    assertThat(fabric.health().nodes().getLast().version()).isEqualTo("0.1.0");
+  }
+
+  private static RolloutReport rollout(Stage stage, String... failed) {
+    var failures = new HashMap<String, String>();
+    List.of(failed).forEach(node -> failures.put(node, "pod " + node + "-x: exited with code 1"));
+    return new RolloutReport("uid", 2, "edge:2", stage, false, "1 of 4", failures);
   }
 
   @Test
@@ -266,7 +325,7 @@ class HealthModelTest {
 
     var health =
         HealthModel.evaluate(
-            HealthModelInputs.recorded(fabric.inputs().nodes(), observations, Map.of()));
+            HealthModelInputs.recorded(fabric.inputs().nodes(), observations, Map.of(), Map.of()));
 
     assertThat(health.problems()).map(FabricProblem::code).containsExactly("fault", "relayed");
   }

@@ -33,7 +33,7 @@ class NodeStatisticsCollectorTest {
     await().until(() -> statistics().measuredAt() != null);
     assertThat(cloud.refresh(fabric.address(1))).isFalse();
 
-    assertThat(statistics().measured().version()).isNotEmpty();
+    assertThat(statistics().measured().bytes()).isNotNull();
     assertThat(sentByEdge).singleElement().matches(datagram -> datagram.size() < 300);
   }
 
@@ -47,6 +47,16 @@ class NodeStatisticsCollectorTest {
   }
 
   @Test
+  void showsThePublicAddressThatTheFabricGivesAConnector() {
+    var addresses =
+        Objects.requireNonNull(fabric.view().settings()).payload().connectors().values();
+
+    assertThat(
+            Objects.requireNonNull(cloud.all(fabric.view()).nodes().get("node0")).publicAddress())
+        .isEqualTo(addresses.iterator().next().getFirst());
+  }
+
+  @Test
   void answersNoOtherEdge() {
     node(2, new NodeStatusRegistry()).refresh(fabric.address(1));
 
@@ -56,7 +66,7 @@ class NodeStatisticsCollectorTest {
   @Test
   void ignoresUnrequestedAndMalformedRepliesAndLeavesReportsAlone() {
     cloud.sendWith((_, _) -> {});
-    assertThat(cloud.accept(fabric.address(1), bytes("{\"version\": \"9\"}"))).isTrue();
+    assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": 9}"))).isTrue();
     cloud.refresh(fabric.address(1));
     assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": ["))).isTrue();
 

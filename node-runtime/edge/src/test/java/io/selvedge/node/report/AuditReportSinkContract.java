@@ -68,7 +68,7 @@ public abstract class AuditReportSinkContract {
                 new TimestampedAuditReport(
                     Instant.EPOCH,
                     new HybridTimestamp(number, 0),
-                    new Report.Started(AuditEventCause.of("number " + number))))
+                    new Report.Started("", AuditEventCause.of("number " + number))))
             .toList();
     return new Batch(epoch, 1, first, reports);
   }

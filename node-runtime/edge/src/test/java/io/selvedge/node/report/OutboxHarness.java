@@ -130,7 +130,7 @@ public final class OutboxHarness {
           switch (number % 6) {
             case 0, 3 -> new Report.RecordRejected("intruder", 1, cause);
             case 1 -> new Report.Tunnel(PEER, TunnelStage.RELAYED, PathKind.RELAY, cause);
-            default -> new Report.Started(cause);
+            default -> new Report.Started("", cause);
           },
           now());
       incarnation.unwritten.add(number);
@@ -269,7 +269,7 @@ public final class OutboxHarness {
   private static int number(Report report) {
     var cause =
         switch (report) {
-          case Report.Started(var why) -> why;
+          case Report.Started(_, var why) -> why;
           case Report.RecordRejected(_, _, var why) -> why;
           case Report.Tunnel(_, _, _, var why) -> why;
           default -> throw new AssertionError(report);

@@ -228,7 +228,7 @@ class ReportOutboxActorTest {
   /** Returns how many of the reports that the test created have been journaled. */
   private long journaledCount() {
     Predicate<Report> isTestReport =
-        report -> report instanceof Report.Started(var why) && why.rule().startsWith("no ");
+        report -> report instanceof Report.Started(_, var why) && why.rule().startsWith("no ");
     return journaled().stream().filter(isTestReport).count();
   }
 
@@ -243,6 +243,6 @@ class ReportOutboxActorTest {
   }
 
   private static Report decision(int number) {
-    return new Report.Started(AuditEventCause.of("no " + number));
+    return new Report.Started("", AuditEventCause.of("no " + number));
   }
 }

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReportQueueTest {
-  private static final Report DECISION = new Report.Started(AuditEventCause.of("why"));
+  private static final Report DECISION = new Report.Started("", AuditEventCause.of("why"));
   private static final Report TELEMETRY =
       new Report.RecordRejected("a", 1, AuditEventCause.of("why"));
 

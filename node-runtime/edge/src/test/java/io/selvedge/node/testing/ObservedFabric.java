@@ -11,6 +11,7 @@ import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
 import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.paths.PathHealth;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,6 +37,8 @@ public final class ObservedFabric {
   private final Set<String> outdated = new HashSet<>();
   private final Map<String, Instant> outages = new HashMap<>();
   private final List<Problem> rejections = new ArrayList<>();
+  private final Map<String, String> versions = new HashMap<>();
+  private RolloutReport rollout = RolloutReport.NONE;
 
   /** Returns the health of a node that has the given number of healthy tunnels. */
   public static NodeHealth health(String node, NodeHealth.State state, int healthyTunnels) {
@@ -44,6 +47,7 @@ public final class ObservedFabric {
         node,
         state,
         state == NodeHealth.State.HEALTHY ? "" : "a cause",
+        null,
         responded,
         responded,
         List.of(),
@@ -122,6 +126,16 @@ public final class ObservedFabric {
     return this;
   }
 
+  public ObservedFabric recordVersion(String node, String version) {
+    versions.put(node, version);
+    return this;
+  }
+
+  public ObservedFabric rollout(RolloutReport report) {
+    rollout = report;
+    return this;
+  }
+
   public ObservedFabric reject(Problem problem) {
     rejections.add(problem);
     return this;
@@ -151,7 +165,13 @@ public final class ObservedFabric {
                 false,
                 NodeObservation.Measurements.NONE)));
     return new HealthModelInputs(
-        List.copyOf(nodes.values()), observations, outages, List.of(), rejections);
+        List.copyOf(nodes.values()),
+        observations,
+        outages,
+        versions,
+        List.of(),
+        rejections,
+        rollout);
   }
 
   public FabricHealth health() {

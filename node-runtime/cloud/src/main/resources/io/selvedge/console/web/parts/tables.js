@@ -21,7 +21,6 @@ export function statisticsOf({ state, statistics }) {
   const current = state === 'offline' ? {} : measured;
   const highlight = (text, high) => (high ? html`<b class="status warning">${text}</b>` : text);
   return {
-    Version: measured.version,
     'Public address': publicAddress,
     NAT: NAT_NAMES[nat],
     'Round trip': show(current.roundTripMillis, (millis) => `${millis ? formatCount(millis) : '<1'} ms`),
@@ -40,6 +39,7 @@ export function NodeTable({ nodes, sortable = false }) {
         ${!node.roles.includes('edge') && html` <span class="muted">${node.roles.includes('connector') ? 'connector' : 'cloud'}</span>`}`,
       State: (node) => html`<span class="nowrap"><${NodeStatus} node=${node} /> <${NodeAge} node=${node} /></span>`,
       Site: (node) => html`<${SiteLink} name=${node.site} />`,
+      Version: (node) => node.version,
       ...Object.fromEntries(statistics.map((name) => [name, (node) => statisticsOf(node)[name]])),
     }} />`;
 }

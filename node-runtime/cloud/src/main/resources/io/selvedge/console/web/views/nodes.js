@@ -62,6 +62,7 @@ export function NodeView({ path: [, name], params: { at } }) {
         Site: html`<${SiteLink} name=${node.site} />`,
         Location: [node.region, node.zone].filter(Boolean).join(', '),
         Roles: node.roles.join(', '),
+        Version: node.version,
         Communities: commaList(node.communities.map((each) => html`<${CommunityLink} name=${each} />`)),
         'Fabric address': node.fabricAddress,
         'Pod CIDRs': node.podCidrs.join(', '),
