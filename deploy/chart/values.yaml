@@ -125,6 +125,10 @@ agent:
   # The resources of the edge pods. Set no memory limit, or twice the request. The minimum is 200Mi.
   resources: { requests: { cpu: 50m, memory: 160Mi } }
 
+# Node settings for all nodes or for a `nodeSelector`, such as `[{ settings: { ipsec.backend: userspace } }]`.
+# See docs/how-to/install.md.
+nodeSettings: []
+
 rollout:
   # The number or percentage of nodes that are updated at once. Never two of one site.
   maxUnavailable: 10%

@@ -235,6 +235,20 @@ spec:
                     maxProperties: 40
                     additionalProperties: { type: string, maxLength: 64 }
                     description: Agent arguments for all edges. The Node annotation argument.fabedge.io/NAME sets an argument for one edge.
+                  nodeSettings:
+                    type: array
+                    maxItems: 64
+                    description: Settings of the node agents. Later entries override earlier ones.
+                    items:
+                      type: object
+                      required: [settings]
+                      properties:
+                        nodeSelector:
+                          type: object
+                          additionalProperties: { type: string, maxLength: 63 }
+                          description: The labels of the nodes. An empty value matches any value. Without labels, the entry applies to all nodes.
+                        settings: { type: object, x-kubernetes-preserve-unknown-fields: true }
+                  nodeSettingsHash: { type: string, maxLength: 64, description: Set by the Helm chart. Pods are replaced only if the DaemonSet cloud has the same hash. }
                   resources:
                     type: object
                     properties:

@@ -29,12 +29,17 @@
 {{- $settings = print $settings " selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}
 {{- end }}
 {{- $env = append $env (dict "name" "SELVEDGE_SETTINGS" "value" $settings) }}
+{{- /* Helm does not know the labels of this pod's Node, except for its role. */}}
+{{- $role := dict (print "node-role.kubernetes.io/" (ternary "connector" "selvedge-authority" (empty .Values.cluster.authorityNode))) "" }}
+{{- $selected := list }}
+{{- range .Values.nodeSettings }}{{ if or (not .nodeSelector) (deepEqual .nodeSelector $role) }}{{ $selected = append $selected .settings }}{{ end }}{{ end }}
+{{- with $selected }}{{ $env = append $env (dict "name" "SELVEDGE_NODE_SETTINGS" "value" (toJson .)) }}{{ end }}
 {{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
 {{- $_ = set $node "env" $env }}
 
-{{- /* The operator replaces pods with a different hash once the Fabric specifies this release's agent image. */}}
+{{- /* The operator replaces pods with a different hash once the Fabric specifies this release's agent image and nodeSettings. */}}
 {{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (toJson $pod | sha256sum | trunc 12)) }}
-{{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
+{{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .) "selvedge.io/node-settings" (include "selvedge.nodeSettingsHash" .)) }}
 {{ toYaml $set }}
 ---
 # Prevents a drain or the descheduler from evicting the only authority.

@@ -70,6 +70,10 @@ spec:
     {{- with .Values.image.pullSecrets }}
     imagePullSecrets: {{ toJson . }}
     {{- end }}
+    {{- with .Values.nodeSettings }}
+    nodeSettings: {{ toJson . }}
+    nodeSettingsHash: {{ include "selvedge.nodeSettingsHash" $ | quote }}
+    {{- end }}
     {{- with .Values.agent.args }}
     arguments:
       {{- range $name, $value := . }}

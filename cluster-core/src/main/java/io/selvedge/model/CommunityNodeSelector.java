@@ -21,12 +21,9 @@ public record CommunityNodeSelector(LabelSelector selector, String splitBy) {
   /** The label that hides a Node from all selections while its deletion is unconfirmed. */
   public static final String DELETED = "selvedge.io/deleted";
 
-  /**
-   * The labels that NodeRestriction or the chart's admission policy protects from kubelets, and the
-   * edge role.
-   */
+  /** The labels that NodeRestriction or the chart's admission policy protects from kubelets. */
   private static final String PROTECTED =
-      "(selvedge[.]io|(.+[.])?node-restriction[.]kubernetes[.]io)/.*|node-role[.]kubernetes[.]io/edge";
+      "(selvedge[.]io|(.+[.])?node-restriction[.]kubernetes[.]io)/.*|node-role[.]kubernetes[.]io/(edge|connector|cloud-agent|selvedge-.*)";
 
   /** Returns the name of the object that declares a Community, which may result from a split. */
   public static String declaredName(String community) {

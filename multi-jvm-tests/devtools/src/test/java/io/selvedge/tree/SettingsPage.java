@@ -39,8 +39,13 @@ final class SettingsPage {
     # Node settings
 
     A node reads these settings at startup from `/etc/selvedge/node.conf`, in HOCON syntax. Each has the prefix
-    `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`. On Kubernetes, use the [Helm value](helm-values.md) of a setting if it has one.
+    `selvedge.node`, as in `selvedge.node.dns.ttl = 10s`.
     [reference.conf](../../%s) has further details.
+
+    On Kubernetes, [the Helm value `nodeSettings`](../how-to/install.md#change-node-settings) overrides that file. Node annotations and
+    [other Helm values](helm-values.md), such as `agent.args` and `connector.syncPeriod`, override both. `nodeSettings` cannot set `name`, paths,
+    `join-relay`, `metrics.*` or `bootstrap.*`. Of `cni.*` it can set only `bridge`, and of `authority.*` only `api-port`, `removal-limit` and `services`.
+    Set the ports that must be the same on all nodes when you install, because a rollout cannot change them.
 
     %s\
     """

@@ -297,6 +297,20 @@ class ChartIT {
   }
 
   @Test
+  void givesTheAuthorityPodOnlyTheNodeSettingsThatCertainlySelectIt() throws Exception {
+    var settings =
+        """
+        --set-json=nodeSettings=[{"settings":{"dns.ttl":"1 s"}},\
+        {"nodeSelector":{"selvedge.io/site":"a"},"settings":{"dns.ttl":"2s"}},\
+        {"nodeSelector":{"node-role.kubernetes.io/connector":""},"settings":{"uplinks":[]}}]\
+        """;
+    var rendered = helmOrFail("helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, settings);
+    assertThat(rendered)
+        .contains("value: '[{\"dns.ttl\":\"1 s\"},{\"uplinks\":[]}]'", "{\"dns.ttl\":\"2s\"}")
+        .containsPattern("(?s)selvedge.io/node-settings: \"?(\\w{12}).*nodeSettingsHash: \"\\1\"");
+  }
+
+  @Test
   void servesMetricsWithoutPrometheusOperator() throws Exception {
     assertThat(
             helmOrFail(

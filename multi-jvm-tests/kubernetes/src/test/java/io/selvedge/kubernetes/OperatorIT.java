@@ -105,6 +105,7 @@ class OperatorIT {
       checkInvalidRolloutSettingsAreRejected();
       checkBrokenImagePausesRolloutAtFirstNode();
       checkArgumentChangeRestartsOnlyItsNode();
+      checkNodeSettingsReachOnlySelectedNodesAndOnlyIfValid();
       checkSwitchBetweenDaemonSetAndBarePods();
       checkLoopFixesDriftAndThenIdles();
       checkCleanupRemovesOnlyOwnFields();
@@ -244,6 +245,30 @@ class OperatorIT {
     assertThat(before).containsOnlyKeys("edge2");
     assertThat(get("configmap/operator", "{.data.notes}"))
         .contains("proxy-mode on edge2 is ignored");
+  }
+
+  private void checkNodeSettingsReachOnlySelectedNodesAndOnlyIfValid() throws IOException {
+    var before = pods(pod -> pod.getMetadata().getUid());
+    var entry =
+        "nodeSettings: [{ nodeSelector: { selvedge.io/modem: lte }, settings: { dns.ttl: %s } }]";
+    kubernetes.kubectl("label", "node/edge1", "selvedge.io/modem=lte");
+    patchWorkloads(entry.formatted("5 s"));
+    settle(() ->
+        pods(pod -> pod.getSpec().getContainers().getFirst().getArgs().toString()).values().stream()
+            .anyMatch(each -> each.contains("edge1:selvedge.settings=[{\"dns.ttl\":\"5 s\"}]")));
+    var after = pods(pod -> pod.getMetadata().getUid());
+    before.entrySet().removeAll(after.entrySet());
+    assertThat(before).containsOnlyKeys("edge1");
+
+    patchWorkloads(entry.formatted("soon"));
+    // The note shows that the operator has run since the change.
+    kubernetes.kubectl("annotate", "node/edge1", "argument.fabedge.io/unknown=1");
+    settle(() -> get("configmap/operator", "{.data.notes}").contains("unknown on edge1"));
+    assertThat(get("daemonset/edge", "{.spec}")).contains("5 s").doesNotContain("soon");
+    assertThat(pods(pod -> pod.getMetadata().getUid())).isEqualTo(after);
+
+    patchWorkloads("nodeSettings: null");
+    settle(() -> !after.equals(pods(pod -> pod.getMetadata().getUid())));
   }
 
   private void checkSwitchBetweenDaemonSetAndBarePods() throws IOException {

@@ -49,7 +49,7 @@ final class FakeKubelet {
       List<String> settings,
       String endpointKey) {
     static final String JSONPATH =
-        "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}|{.status.conditions[?(@.type=='Ready')].status}|{.spec..env[?(@.name=='SELVEDGE_SETTINGS')].value}|{.spec..configMapKeyRef.key}{'\\n'}";
+        "{.metadata.name}|{.metadata.deletionTimestamp}|{.spec..audience}|{.spec..secretKeyRef.name}|{.spec.containers[0].args[*]}|{.status.conditions[?(@.type=='Ready')].status}|{.spec..env[?(@.name=='SELVEDGE_SETTINGS')].value}|{.spec..configMapKeyRef.key}|{.spec..env[?(@.name=='SELVEDGE_NODE_SETTINGS')].value}{'\\n'}";
 
     static Pod of(String line) {
       var field = line.split("\\|", -1);
@@ -58,9 +58,13 @@ final class FakeKubelet {
           !field[1].isEmpty(),
           field[2],
           field[3],
-          List.of(field[4].split(" ", -1)),
+          List.of(field[4].split(" (?=[-\\w.,]+:selvedge\\.)", -1)),
           field[5],
-          Stream.of(field[6].split(" ", -1)).filter(each -> !each.isEmpty()).toList(),
+          Stream.concat(
+                  Stream.of(field[6].split(" ", -1)),
+                  Stream.of(field[8].isEmpty() ? "" : "selvedge.settings=" + field[8]))
+              .filter(each -> !each.isEmpty())
+              .toList(),
           field[7]);
     }
   }
@@ -209,9 +213,10 @@ final class FakeKubelet {
           Stream.concat(
                   pod.settings().stream(),
                   pod.arguments().stream()
-                      .filter(each -> each.startsWith(node + ":"))
-                      .map(each -> each.substring(node.length() + 1)))
-              .map(each -> "-D" + each)
+                      .map(each -> each.split(":", 2))
+                      .filter(each -> ("," + each[0] + ",").contains("," + node + ","))
+                      .map(each -> each[1]))
+              .map(each -> "'-D" + each + "'")
               .toList());
       lab.process(node).start();
       runningPod = pod.name();

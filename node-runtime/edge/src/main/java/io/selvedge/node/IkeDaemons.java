@@ -60,7 +60,7 @@ record IkeDaemons(
       var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
       var last = main;
       var workerEsp =
-          (esp == EspBackend.AUTO && main.esp().isInDaemon()) ? EspBackend.USERSPACE : esp;
+          (esp == EspBackend.AUTO && main.selection().isFallback()) ? EspBackend.USERSPACE : esp;
       for (var worker : IkeWorkerDaemon.ALL) {
         last =
             new CharonSupervisor(

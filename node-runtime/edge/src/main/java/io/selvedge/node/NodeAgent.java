@@ -365,6 +365,19 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
     files.check();
   }
 
+  /** Returns whether the agent must restart with other settings; see {@link SettingsTrial}. */
+  public boolean needsRestart(SettingsTrial trial, long uptimeSeconds) throws IOException {
+    var state = statusRegistry.viewAndPlan();
+    var grant = state == null ? null : state.ownGrant();
+    boolean needsNoTunnel =
+        state != null && grant != null && !grant.isEdge() && state.plan().peers().isEmpty();
+    // A daemon that cannot switch its backend keeps its tunnels, but only until the next reboot.
+    boolean connected =
+        statusRegistry.problems().get("ipsec") == null
+            && (needsNoTunnel || statusRegistry.link().isMeasured());
+    return trial.needsRestart(uptimeSeconds, connected, statusRegistry.problems());
+  }
+
   /** Sets the task that collects the support bundle when a cloud node requests it. */
   public void setSupportBundle(Callable<byte[]> collector) {
     statusRegistry.setSupportBundle(collector);

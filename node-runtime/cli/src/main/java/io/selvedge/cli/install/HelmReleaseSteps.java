@@ -2,13 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.manifest.NodeSettingsParser;
 import io.selvedge.join.ClusterSetToken;
+import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.model.ImmutableCopies;
@@ -183,6 +186,9 @@ final class HelmReleaseSteps implements AutoCloseable {
     if (given.tag == null) {
       requireDigests(digests, values);
     }
+    requireNoProblems(
+        NodeSettingsParser.errors(
+            KubeApiClient.JSON.convertValue(values.tree(), new TypeReference<>() {})));
     return values;
   }
 

@@ -71,12 +71,6 @@ public record AuthoritySettings(
 
   private static KubernetesSource cluster(Config config) {
     var access = required(config, "intent.kubernetes");
-    double limit = config.getDouble("authority.removal-limit");
-    if (!(limit >= 0 && limit <= 1)) {
-      throw new IllegalArgumentException(
-          "invalid selvedge.node.authority.removal-limit %s: use a fraction from 0 to 1"
-              .formatted(limit));
-    }
     var kinds =
         config.getBoolean("authority.services")
             ? EnumSet.allOf(IntentObjectKind.class)
@@ -87,7 +81,7 @@ public record AuthoritySettings(
     return new KubernetesSource(
         new KubeApiConnectionConfig(access.equals(IN_CLUSTER) ? null : Path.of(access)),
         kinds,
-        limit);
+        config.getDouble("authority.removal-limit"));
   }
 
   private static Path key(NodeSettings node, @Nullable AuthorityDirectories directories) {

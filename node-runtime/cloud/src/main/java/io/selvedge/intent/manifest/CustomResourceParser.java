@@ -214,6 +214,7 @@ final class CustomResourceParser {
                     "requirePostQuantum",
                     "connectors"));
     var workloads = spec.unrecorded().find("workloads");
+    NodeSettingsParser.check(spec.unrecorded().section("workloads"));
     if (workloads != null && !fromKubernetes) {
       onIgnored.accept(
           workloads.warning(

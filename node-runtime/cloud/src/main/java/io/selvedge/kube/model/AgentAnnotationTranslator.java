@@ -7,7 +7,6 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.SourceLocation;
 import io.selvedge.intent.manifest.NodeManifestParser;
-import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,14 +67,6 @@ public final class AgentAnnotationTranslator {
   private static final int DEBUG_VERBOSITY = 4;
 
   private AgentAnnotationTranslator() {}
-
-  /**
-   * Returns a node's settings as container arguments in the form {@code node:setting=value}, which
-   * the image's entrypoint reads.
-   */
-  static List<String> of(NodeFacts node) {
-    return settings(node.arguments()).stream().map(each -> node.name() + ":" + each).toList();
-  }
 
   /** Returns the supported and valid arguments in the form {@code setting=value}. */
   static List<String> settings(SortedMap<String, String> arguments) {

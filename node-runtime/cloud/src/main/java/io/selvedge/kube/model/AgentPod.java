@@ -13,7 +13,7 @@ import java.util.Set;
  *
  * @param node the node on which the pod runs or will be scheduled
  * @param hash the hash of the template from which the pod was created
- * @param arguments the container arguments that apply to the pod's own node
+ * @param arguments the settings in the container arguments that name the pod's own node
  * @param bare whether this is a bare pod, which no DaemonSet owns
  * @param failure the reason that the kubelet reports for a container that is not running; otherwise
  *     empty
@@ -62,7 +62,9 @@ public record AgentPod(
                     .asText());
     var arguments =
         KubeObjects.texts(pod.at("/spec/containers/0/args")).stream()
-            .filter(each -> each.startsWith(node + ":"))
+            .map(each -> each.split(":", 2))
+            .filter(each -> each.length == 2 && ("," + each[0] + ",").contains("," + node + ","))
+            .map(each -> each[1])
             .toList();
     var metadata = pod.path("metadata");
     var failure = failure(pod);

@@ -150,7 +150,8 @@ final class AgentWorkloadPlanner {
                 isSameRelease()
                     ? "waiting for Kubernetes to observe the updated DaemonSets"
                     : "the agent image in the Fabric resource differs from the image in the Helm"
-                        + " release: change images with 'helm upgrade'",
+                        + " release, or the Fabric is not accepted: change images with 'helm"
+                        + " upgrade'",
                 RolloutPhase.UPDATING,
                 new TreeMap<>());
     var recorded = RolloutHistory.parse(stored().path("history").asText());
@@ -242,7 +243,8 @@ final class AgentWorkloadPlanner {
       return Optional.empty();
     }
     return Optional.of(
-        new KubeWriteRequest.CreatePod(PodTemplates.successor(pod, node, template, set)));
+        new KubeWriteRequest.CreatePod(
+            PodTemplates.successor(pod, node, template, workloads, set)));
   }
 
   /** Returns whether a pod that has not been scheduled is from neither release. */
@@ -256,7 +258,8 @@ final class AgentWorkloadPlanner {
 
   private boolean isOutdated(AgentPod pod) {
     return !pod.hash().equals(hashFor(pod))
-        || (!pod.isCloudPod() && !pod.arguments().equals(AgentAnnotationTranslator.of(node(pod))));
+        || (!pod.isCloudPod()
+            && !pod.arguments().equals(PodTemplates.arguments(node(pod), workloads)));
   }
 
   private NodeFacts node(AgentPod pod) {
@@ -269,6 +272,7 @@ final class AgentWorkloadPlanner {
         + " "
         + KubernetesObjectDiff.digest(
             templates
+                + workloads.spec().path("nodeSettings").toString()
                 + PodTemplates.agent(PodTemplates.EDGE, workloads).toString()
                 + KubernetesObjectDiff.hashOf(cloud.at("/spec/template")));
   }
@@ -290,7 +294,10 @@ final class AgentWorkloadPlanner {
    */
   private boolean isSameRelease() {
     var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
-    return agents.isMissingNode() || agents.asText().equals(workloads.image());
+    var settings = cloud.at("/metadata/annotations").path("selvedge.io/node-settings").asText();
+    return agents.isMissingNode()
+        || (agents.asText().equals(workloads.image())
+            && settings.equals(workloads.nodeSettingsHash()));
   }
 
   private static boolean isObserved(JsonNode set) {
@@ -305,7 +312,7 @@ final class AgentWorkloadPlanner {
           facts.nodes().values().stream()
               .filter(node -> node.edge() == component.equals(PodTemplates.EDGE))
               .toList();
-      sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, nodes)));
+      sets.add(facts.ownedByFabric(PodTemplates.daemonSet(component, template, workloads, nodes)));
     });
     return sets;
   }
@@ -426,7 +433,7 @@ final class AgentWorkloadPlanner {
 
   private KubeWriteRequest createBarePod(NodeFacts node) {
     return new KubeWriteRequest.CreatePod(
-        facts.ownedByFabric(PodTemplates.pod(node, templateOf(node))));
+        facts.ownedByFabric(PodTemplates.pod(node, templateOf(node), workloads)));
   }
 
   /**

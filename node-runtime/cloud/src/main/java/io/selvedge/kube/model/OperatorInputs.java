@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.StringJoiner;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +60,31 @@ public record OperatorInputs(
     /** Returns whether the pods serve their metrics to pods in the cloud. */
     public boolean servesMetrics() {
       return spec.path("metrics").asBoolean();
+    }
+
+    /**
+     * Returns the {@code nodeSettings} for a node with the given labels, as the JSON list that the
+     * agent reads. An empty value in a selector matches any value of that label.
+     */
+    String nodeSettings(Map<String, String> labels) {
+      var selected = new StringJoiner(",", "[", "]");
+      for (var entry : spec.path("nodeSettings")) {
+        if (entry
+            .path("nodeSelector")
+            .propertyStream()
+            .allMatch(label -> matches(label.getValue().asText(), labels.get(label.getKey())))) {
+          selected.add(entry.path("settings").toString());
+        }
+      }
+      return selected.toString();
+    }
+
+    String nodeSettingsHash() {
+      return spec.path("nodeSettingsHash").asText();
+    }
+
+    private static boolean matches(String required, @Nullable String value) {
+      return value != null && (required.isEmpty() || required.equals(value));
     }
 
     /** Returns the agent arguments that apply to all edges. */

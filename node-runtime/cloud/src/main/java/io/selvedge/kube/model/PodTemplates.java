@@ -12,11 +12,15 @@ import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Gatherers;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -50,6 +54,9 @@ final class PodTemplates {
   /** The field of the workloads that overrides the host directory of a volume, by volume name. */
   private static final Map<String, String> CNI_VOLUMES =
       Map.of("conflists", "cniConfDir", "plugins", "cniBinDir");
+
+  /** Linux limits the length of an argument to 128 KiB. */
+  private static final int NAMES_PER_ARGUMENT = 400;
 
   private static final int NODE_NAME_MAX = 40;
   private static final ObjectNode BASE_DAEMON_SET = loadBase();
@@ -122,8 +129,11 @@ final class PodTemplates {
    * Returns a pod whose name includes a hash of its content. A repeated request therefore creates
    * no duplicate, and KubeEdge never sees a changed pod under an old name.
    */
-  static ObjectNode pod(NodeFacts node, ObjectNode template) {
-    var pod = withArguments(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
+  static ObjectNode pod(NodeFacts node, ObjectNode template, AgentPodSettings workloads) {
+    var pod =
+        withArguments(template, workloads, List.of(node))
+            .put("apiVersion", "v1")
+            .put("kind", "Pod");
     pod.withObject("/metadata")
         .put("name", name("agent", node, pod.toString()))
         .put("namespace", ManagedResourceKind.NAMESPACE);
@@ -135,8 +145,15 @@ final class PodTemplates {
    * pod has released the host port, and only if the node still has its role.
    */
   static ObjectNode successor(
-      AgentPod previous, NodeFacts node, ObjectNode template, JsonNode set) {
-    var pod = pod(node, template);
+      AgentPod previous,
+      NodeFacts node,
+      ObjectNode template,
+      AgentPodSettings workloads,
+      JsonNode set) {
+    var pod = pod(node, template, workloads);
+    if (previous.isCloudPod()) {
+      pod.withObject(CONTAINER).remove("args"); // Its template has all its settings.
+    }
     pod.withObject("/metadata").put("name", name(previous.component(), node, previous.uid()));
     for (var term : pod.withArray(AFFINITY + "/nodeSelectorTerms")) {
       term.withArrayProperty("matchFields")
@@ -154,11 +171,15 @@ final class PodTemplates {
    * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash, so
    * changing them restarts only that node's pod.
    */
-  static ObjectNode daemonSet(String component, ObjectNode template, Collection<NodeFacts> nodes) {
+  static ObjectNode daemonSet(
+      String component,
+      ObjectNode template,
+      AgentPodSettings workloads,
+      Collection<NodeFacts> nodes) {
     var set = ManagedResourceKind.DAEMON_SET.newObject(component);
     set.set("spec", BASE_DAEMON_SET.path("spec").deepCopy());
     set.withObject("/spec/selector/matchLabels").put(COMPONENT, component);
-    set.withObject("/spec").set("template", withArguments(template, nodes));
+    set.withObject("/spec").set("template", withArguments(template, workloads, nodes));
     return set;
   }
 
@@ -184,11 +205,36 @@ final class PodTemplates {
     return prefix + "-" + nodePart + "-" + KubernetesObjectDiff.digest(node.uid() + content);
   }
 
-  private static ObjectNode withArguments(ObjectNode template, Collection<NodeFacts> nodes) {
+  /** Returns the settings in which a node differs from its template, sorted, as NAME=VALUE. */
+  static List<String> arguments(NodeFacts node, AgentPodSettings workloads) {
+    var arguments = new TreeSet<>(AgentAnnotationTranslator.settings(node.arguments()));
+    var settings = workloads.nodeSettings(node.labels());
+    if (!settings.equals(workloads.nodeSettings(commonLabels(node.edge())))) {
+      arguments.add("selvedge.settings=" + settings);
+    }
+    return List.copyOf(arguments);
+  }
+
+  /** Returns the labels that all nodes of a template have, whose settings need no list of nodes. */
+  private static Map<String, String> commonLabels(boolean edge) {
+    return edge ? Map.of(NodeManifestParser.EDGE, "") : Map.of();
+  }
+
+  /** Adds each argument once, as {@code NODE,NODE:NAME=VALUE}, which the entrypoint reads. */
+  private static ObjectNode withArguments(
+      ObjectNode template, AgentPodSettings workloads, Collection<NodeFacts> nodes) {
+    var names = new TreeMap<String, List<String>>();
+    for (var node : nodes) {
+      for (var argument : arguments(node, workloads)) {
+        names.computeIfAbsent(argument, _ -> new ArrayList<>()).add(node.name());
+      }
+    }
     var pod = template.deepCopy();
-    nodes.stream()
-        .flatMap(node -> AgentAnnotationTranslator.of(node).stream())
-        .forEach(argument -> pod.withArray(CONTAINER + "/args").add(argument));
+    names.forEach((argument, all) ->
+        all.stream()
+            .gather(Gatherers.windowFixed(NAMES_PER_ARGUMENT))
+            .forEach(some ->
+                pod.withArray(CONTAINER + "/args").add(String.join(",", some) + ":" + argument)));
     return pod;
   }
 
@@ -263,6 +309,14 @@ final class PodTemplates {
     if (component.equals(EDGE)) {
       AgentAnnotationTranslator.settings(workloads.arguments())
           .forEach(setting -> addSetting(pod, setting));
+    }
+    var settings = workloads.nodeSettings(commonLabels(component.equals(EDGE)));
+    if (!settings.equals("[]")) {
+      container
+          .withArray("env")
+          .addObject()
+          .put("name", "SELVEDGE_NODE_SETTINGS")
+          .put("value", settings);
     }
     if (workloads.servesMetrics()) {
       addSetting(pod, "selvedge.node.metrics.cloud-port=7951");

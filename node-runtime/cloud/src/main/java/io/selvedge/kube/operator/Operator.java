@@ -18,6 +18,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -233,6 +234,9 @@ public final class Operator implements ControlLoop.Task {
     var report = all.get(node);
     if (report == null || !report.responded()) {
       return AgentRollingUpdate.NodeHealth.UNRESPONSIVE;
+    }
+    if (report.cause().startsWith(LocalNodeHealth.SETTINGS_REVERTED + ":")) {
+      return AgentRollingUpdate.NodeHealth.REVERTED;
     }
     if (report.isBroken() || (connector && report.healthyTunnels() == 0 && all.size() > 1)) {
       return AgentRollingUpdate.NodeHealth.DEGRADED;

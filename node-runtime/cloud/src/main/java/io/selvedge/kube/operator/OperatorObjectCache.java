@@ -81,7 +81,9 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
     switch (kind) {
       case FABRIC -> {
         var fabric = new CachedFabric(metadata.getUid(), workloads(object));
-        if (!fabric.equals(fabrics.put(metadata.getName(), fabric))) {
+        // The last valid workloads remain, so that invalid nodeSettings reach no node.
+        boolean isInvalid = declared.declarations().isEmpty() && !declared.rejections().isEmpty();
+        if (!isInvalid && !fabric.equals(fabrics.put(metadata.getName(), fabric))) {
           onProblemsChange.run();
         }
       }

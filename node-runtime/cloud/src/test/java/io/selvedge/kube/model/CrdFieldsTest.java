@@ -62,6 +62,8 @@ class CrdFieldsTest {
           strongswanImage: strongswan
           imagePullSecrets: [registry]
           arguments: { log-level: "5" }
+          nodeSettings: [{ nodeSelector: { node-role.kubernetes.io/edge: "" }, settings: { dns.ttl: 5s } }]
+          nodeSettingsHash: abc
           edges: Pods
           metrics: true
           rollout: { maxUnavailable: 2, maxFailed: 1, canary: { ring: first }, canarySeconds: 1 }
@@ -144,6 +146,7 @@ class CrdFieldsTest {
         PodTemplates.agent("cloud-agent", workloads),
         PodTemplates.agent(PodTemplates.CONNECTOR, workloads),
         workloads.usesBarePods(),
+        workloads.nodeSettingsHash(),
         workloads.rollout());
   }
 

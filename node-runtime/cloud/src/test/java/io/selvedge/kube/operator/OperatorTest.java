@@ -5,9 +5,14 @@ package io.selvedge.kube.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.model.AgentRollingUpdate;
+import io.selvedge.model.Problem;
+import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeHealth;
+import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.ObservedFabric;
+import io.selvedge.paths.PathHealth;
 import java.util.Map;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -39,5 +44,18 @@ class OperatorTest {
             "off",
             ObservedFabric.health("off", NodeHealth.State.OFFLINE, 0));
     assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
+  }
+
+  @Test
+  void recognizesANodeThatHasReturnedToItsPreviousSettings() {
+    var fault = Problem.error("returned").withCode(LocalNodeHealth.SETTINGS_REVERTED);
+    var health =
+        new ObservedFabric()
+            .add("cloud1", "", Trait.CONNECTOR)
+            .add("edge1", "shop", Trait.EDGE, "cloud1")
+            .problem("edge1", PathHealth.DEGRADED, LocalNodeHealth.withCodePrefix(fault))
+            .health();
+    assertThat(Operator.health("edge1", false, health.nodesByName()))
+        .isEqualTo(AgentRollingUpdate.NodeHealth.REVERTED);
   }
 }

@@ -17,14 +17,17 @@ public record ActiveEspBackend(EspBackend backend, @Nullable String fallbackReas
     return new ActiveEspBackend(next, fallbackReason == null ? line : fallbackReason + "; " + line);
   }
 
+  /** Returns whether the daemon encrypts in userspace because a preferred backend failed. */
+  public boolean isFallback() {
+    return backend.isInDaemon() && fallbackReason != null;
+  }
+
   /** Returns whether a daemon with this backend may continue to run under a setting. */
   boolean satisfies(EspBackend configured) {
     return switch (configured) {
       case KERNEL, LIBIPSEC -> backend == configured;
-      case USERSPACE, AUTO ->
-          backend == EspBackend.LIBIPSEC
-              ? fallbackReason != null
-              : backend == configured || configured == EspBackend.AUTO;
+      case USERSPACE -> backend == configured || isFallback();
+      case AUTO -> !backend.isInDaemon() || isFallback();
     };
   }
 }

@@ -449,7 +449,7 @@ public final class CharonSupervisor {
    */
   private ActiveEspBackend prepare() throws IOException {
     var selected = new ActiveEspBackend(configuredEsp, null);
-    if (configuredEsp == EspBackend.AUTO && esp().isInDaemon()) {
+    if (configuredEsp == EspBackend.AUTO && selection().isFallback()) {
       selected =
           selected.fallBackTo(
               EspBackend.USERSPACE,

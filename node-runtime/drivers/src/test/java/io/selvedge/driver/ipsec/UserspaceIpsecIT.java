@@ -22,15 +22,19 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
   }
 
   @Test
-  void autoModeKeepsUserspaceEspButPrefersKernelOnNewNode() throws IOException {
+  void autoModeUndoesAConfiguredBackendButKeepsAFallback() throws IOException {
     var auto = new CharonSupervisor(settings("left", leftNamespace), EspBackend.AUTO);
-    assertThat(auto.ensureRunning())
-        .as("replaced the daemon, which auto would not have started with libipsec")
-        .isEqualTo(esp() == EspBackend.LIBIPSEC);
-    killLeftDaemon();
-    auto.ensureRunning();
-    assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
-    assertThat(auto.selection().fallbackReason()).contains("has run without it before");
+    assertThat(auto.ensureRunning()).as("replaced the daemon of the earlier setting").isTrue();
+    if (KernelIpsecIT.kernelSupportsEsp()) {
+      assertThat(auto.esp()).isEqualTo(EspBackend.KERNEL);
+    } else {
+      assertThat(auto.selection().fallbackReason()).contains("kernel ESP is unavailable");
+      assertThat(auto.ensureRunning()).as("replaced the daemon again").isFalse();
+      killLeftDaemon();
+      auto.ensureRunning();
+      assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
+      assertThat(auto.selection().fallbackReason()).contains("has run without it before");
+    }
     auto.stop();
 
     leftCharon = new CharonSupervisor(settings("new", leftNamespace), EspBackend.AUTO);

@@ -8,7 +8,9 @@ import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Digests;
 import io.selvedge.node.NodeAgent;
+import io.selvedge.node.SettingsTrial;
 import io.selvedge.node.install.CniDirectoryDetector;
+import io.selvedge.node.settings.HelmSettings;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.process.HeapTrimmer;
@@ -24,6 +26,7 @@ import java.security.KeyFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
@@ -86,6 +89,10 @@ public final class RunNodeCommand extends CliCommand {
           CompletableFuture.runAsync(
               RunNodeCommand::warmUp,
               task -> Thread.ofPlatform().daemon().name("prepare").start(task));
+      var trial =
+          new SettingsTrial(
+              NodeSettings.socketOf(config).resolveSibling(""),
+              System.getProperty("selvedge.settings", HelmSettings.NONE));
       var settings = NodeSettings.load(config);
       warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
       // warnings.
@@ -96,10 +103,14 @@ public final class RunNodeCommand extends CliCommand {
       Watchdog.haltOnUncaughtException();
       var watchdog = new Watchdog(node);
       var heap = new HeapTrimmer(node::publish);
+      long start = System.nanoTime();
       while (!node.awaitTermination(Watchdog.CHECK_INTERVAL)) {
         watchdog.check();
         node.checkFiles();
         heap.trimIfGrown();
+        if (node.needsRestart(trial, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start))) {
+          Watchdog.halt("switching between the new and the previous nodeSettings", null);
+        }
       }
       if (shutdownHook.getState() == Thread.State.NEW) {
         Watchdog.halt("the node agent's guardian actor failed", null);

@@ -9,7 +9,6 @@ import com.typesafe.config.ConfigValueFactory;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.NodeRole;
 import io.selvedge.plan.HostNetworkSettings;
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -57,6 +56,8 @@ public record NodeSettings(
   /** The default path of the node's configuration file. */
   public static final Path DEFAULT_FILE = Path.of("/etc/selvedge/node.conf");
 
+  static final String PREFIX = "selvedge.node";
+
   private static final String SOCKET = "node.sock";
 
   /** The sysctl that disables IPv6. The file does not exist if the kernel has no IPv6 support. */
@@ -74,7 +75,8 @@ public record NodeSettings(
   public record LanSettings(int port) {}
 
   /**
-   * Loads the settings from a configuration file.
+   * Loads the settings from a configuration file. The {@link HelmSettings} override the file, and
+   * system properties override both.
    *
    * @throws IllegalArgumentException if the file is missing or a setting is invalid; the message
    *     names the setting
@@ -84,8 +86,14 @@ public record NodeSettings(
       throw new IllegalArgumentException(file + ": no such file");
     }
     try {
-      File parsed = file.toFile();
-      return of(ConfigFactory.load(ConfigFactory.parseFile(parsed)).getConfig("selvedge.node"));
+      var own = ConfigFactory.load(ConfigFactory.parseFile(file.toFile())).getConfig(PREFIX);
+      var saved = HelmSettings.read(Path.of(required(own, "data-dir")));
+      if (saved.isEmpty()) {
+        return of(own);
+      }
+      var helm = HelmSettings.parse(saved.getFirst()).atPath(PREFIX);
+      return of(
+          ConfigFactory.systemProperties().withFallback(helm).getConfig(PREFIX).withFallback(own));
     } catch (ConfigException invalid) {
       throw new IllegalArgumentException(file + ": " + invalid.getMessage(), invalid);
     }
@@ -114,6 +122,13 @@ public record NodeSettings(
     var _ = UplinkSettings.of(config);
     var _ = disabledChecks(config);
     var _ = port(config, "stun-port");
+    var _ = config.getBoolean("authority.services");
+    double limit = config.getDouble("authority.removal-limit");
+    if (!(limit >= 0 && limit <= 1)) {
+      throw new IllegalArgumentException(
+          "invalid selvedge.node.authority.removal-limit %s: use a fraction from 0 to 1"
+              .formatted(limit));
+    }
     return new NodeSettings(
         required(config, "name"),
         Path.of(required(config, "data-dir")),
@@ -122,11 +137,11 @@ public record NodeSettings(
         config.getBoolean("lan.announce") ? new LanSettings(port(config, "lan.port")) : null,
         port(config, "gateway-port"),
         port(config, "cluster-port"),
-        required(config, "interface"),
+        device(config, "interface"),
         required(config, "ipsec.backend"),
         Path.of(required(config, "ipsec.charon")),
         Path.of(required(config, "cni.conf-dir")),
-        required(config, "cni.bridge"),
+        device(config, "cni.bridge"),
         Path.of(required(config, "cni.ipam-dir")),
         required(config, "cni.probe-namespace"),
         new ReconcileSettings(positive(config, "reconcile.interval"), backoff(config)),
@@ -293,6 +308,14 @@ public record NodeSettings(
           "selvedge.node.%s must be a port from 1 to 65535, not %d".formatted(path, port));
     }
     return port;
+  }
+
+  private static String device(Config config, String path) {
+    var name = config.getString(path);
+    if (!name.matches("\\w[-\\w.]{0,14}")) {
+      throw new IllegalArgumentException("selvedge.node." + path + " must be an interface name");
+    }
+    return name;
   }
 
   private static long outboxBytes(Config config) {

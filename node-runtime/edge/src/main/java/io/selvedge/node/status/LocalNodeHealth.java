@@ -39,6 +39,9 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
 
   public static final String FIREWALL = "firewall";
 
+  /** The code for a node that has returned to its previous settings. It is listed first. */
+  public static final String SETTINGS_REVERTED = "settings";
+
   /** The codes of the faults that can break tunnels. */
   private static final Pattern STOPS_TRAFFIC =
       Pattern.compile(
@@ -90,7 +93,8 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
     }
     if (!problems.isEmpty()) {
       problems.sort(
-          Comparator.comparing((Problem each) -> !stopsTraffic(each))
+          Comparator.comparing((Problem each) -> !each.code().equals(SETTINGS_REVERTED))
+              .thenComparing(each -> !stopsTraffic(each))
               .thenComparing(each -> each.message().endsWith(Problem.UNKNOWN_CAUSE)));
       boolean down =
           !tunnels.isEmpty()

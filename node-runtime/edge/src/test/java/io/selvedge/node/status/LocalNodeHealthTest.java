@@ -75,6 +75,15 @@ class LocalNodeHealthTest {
   }
 
   @Test
+  void listsRevertedSettingsBeforeOtherFaults() {
+    status.problems().set("ipsec", Problem.error("failed"));
+    status.problems().set("settings", Problem.error("returned"));
+    assertThat(evaluate(1, NO_REPLY).problems())
+        .map(Problem::code)
+        .containsExactly("settings", "ipsec");
+  }
+
+  @Test
   void doesNotTreatUnreachableEdgesAsOwnFault() {
     status.problems().set("edges", Problem.error("pods cannot reach edges"));
     assertThat(evaluate(1, NO_REPLY).health()).isEqualTo(PathHealth.HEALTHY);
