@@ -243,6 +243,10 @@ class OperationsIT {
   @ValueSource(strings = {"edge4", "cloud1"})
   @Order(5)
   void uninstallRestoresOriginalHostState(String node) {
+    if (fabric.lab().process(node).pid().isEmpty()) { // The test of the alerts stops an agent.
+      fabric.lab().process(node).start();
+      await().atMost(TIMEOUT).until(() -> fabric.lab().status(node) != null);
+    }
     runOnNode(node, "node", "install");
     assertThat(difference(node))
         .anyMatch(line -> line.endsWith("selvedge.service"))
