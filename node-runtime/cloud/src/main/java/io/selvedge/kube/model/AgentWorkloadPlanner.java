@@ -179,16 +179,20 @@ final class AgentWorkloadPlanner {
   }
 
   private RolloutReport report(AgentRollingUpdate.Step step, RolloutHistory history) {
-    // An authority that crashes cannot report its failure, so its successor must confirm a release.
-    boolean isAuthorityOutdated =
-        live.pods().stream().anyMatch(pod -> pod.isCloudPod() && isOutdated(pod));
+    // No canary tests a connector, and an authority that crashes cannot report its failure. They
+    // are updated last, so a release that changes them is verified only when it is complete.
+    boolean awaitsConnectors =
+        live.pods().stream()
+                .anyMatch(pod -> pod.isConnectorOrCloudPod() && isManaged(pod) && isOutdated(pod))
+            || facts.nodes().values().stream()
+                .anyMatch(node ->
+                    node.isActiveConnector() && step.state().isTrying(node.name(), release));
     return new RolloutReport(
         facts.uid(),
         workloads.generation(),
         workloads.image(),
         history.stage(),
-        step.phase() == RolloutPhase.COMPLETE
-            || (step.state().canaryPassed() && !isAuthorityOutdated),
+        step.phase() == RolloutPhase.COMPLETE || (step.state().canaryPassed() && !awaitsConnectors),
         step.message(),
         step.failures());
   }

@@ -68,6 +68,19 @@ class RolloutReportTest {
   }
 
   @Test
+  void neverVerifiesReleaseThatCrashesOnlyConnectors() throws IOException {
+    fleet.add("cloud2", PodTemplates.CONNECTOR, "");
+    fleet.crashes = host -> host.name.equals("cloud2") && host.image().equals("two");
+    rollOut("one");
+
+    fleet.workloads.put("image", "two"); // The authority's pod stays the same.
+    observe();
+
+    assertThat(reports.getLast().failures()).containsOnlyKeys("cloud2");
+    assertThat(reports).noneMatch(RolloutReport::verified);
+  }
+
+  @Test
   void keepsFailureBetweenTwoCrashes() throws IOException {
     var healthy = reports.getLast();
     fleet.host("edge2").isRestarting = true;
@@ -81,6 +94,10 @@ class RolloutReportTest {
 
   private void rollOut(String image) throws IOException {
     fleet.release(image);
+    observe();
+  }
+
+  private void observe() throws IOException {
     reports.clear();
     for (int round = 0; round < 100; round++) {
       fleet.now += 5;

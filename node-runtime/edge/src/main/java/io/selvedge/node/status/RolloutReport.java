@@ -14,7 +14,8 @@ import java.util.Set;
  * @param fabricUid the UID of the observed Fabric
  * @param generation the observed generation of that Fabric
  * @param image the desired agent image, which names the rollout
- * @param verified whether the canaries have passed, and the authority runs this generation
+ * @param verified whether the canaries have passed, and the connectors and the authority run this
+ *     generation
  * @param progress the number of updated nodes, and the nodes for which the rollout waits
  * @param failures the reason for each node whose update has failed, or whose pod crashes
  */
