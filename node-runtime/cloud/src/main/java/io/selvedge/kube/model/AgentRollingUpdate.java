@@ -220,20 +220,20 @@ public final class AgentRollingUpdate {
    */
   private long observeCanaries(RolloutState previous, List<RolloutNode> candidates) {
     var agents = select(nodes, node -> !node.isConnector());
-    var changed = select(agents, node -> node.isOutdated() || node.update() != null);
+    var changed = select(agents, AgentRollingUpdate::isChanged);
     if (changed.stream().allMatch(node -> node.is(OFFLINE))) {
-      boolean isInstalled = !previous.proven().isEmpty();
       if (agents.stream().anyMatch(node -> node.is(UPDATED))
           || (changed.isEmpty()
-              && (isInstalled || agents.stream().allMatch(node -> node.is(OFFLINE))))) {
+              && (previous.isInstalled() || agents.stream().allMatch(node -> node.is(OFFLINE))))) {
         return 0; // The release changes nothing that a canary could test.
       }
     }
     if (settings.hasCanaryLabels()) {
-      if (agents.stream().noneMatch(this::isLabeled)) {
+      var labeled = select(agents, node -> settings.canary().matches(node.facts().labels()));
+      if (labeled.isEmpty()) {
         return -1;
       }
-      canaries.addAll(select(changed, this::isLabeled));
+      canaries.addAll(select(labeled, node -> isChanged(node) || node.isBetweenPods()));
     }
     if (canaries.isEmpty()) {
       canaries.addAll(select(changed, RolloutNode::isTrying));
@@ -331,8 +331,8 @@ public final class AgentRollingUpdate {
     return new Step(state, deletions, message, phase, reasons(failures));
   }
 
-  private boolean isLabeled(RolloutNode node) {
-    return settings.canary().matches(node.facts().labels());
+  private static boolean isChanged(RolloutNode node) {
+    return node.isOutdated() || node.update() != null;
   }
 
   private int count(String limit) {

@@ -70,7 +70,7 @@ final class RolloutNode {
       state = observeOutdated(now);
     } else if (update == null
         || (isAt(Stage.SUPERSEDED) && !rollout.canaryPassed() && isBetweenPods())) {
-      state = observeUnwatched();
+      state = observeUnwatched(rollout);
     } else {
       state = observeUpdate(update, rollout.canaryPassed(), now);
     }
@@ -102,11 +102,15 @@ final class RolloutNode {
     };
   }
 
-  private State observeUnwatched() {
+  private State observeUnwatched(RolloutState rollout) {
     if (isRunning() && (isReady() || health() == NodeHealth.DEGRADED)) {
       return State.UPDATED;
     }
     if (isRunning() && health() == NodeHealth.REVERTED) {
+      return State.FAILED;
+    }
+    // Something other than the rollout may have given the connector its new pod.
+    if (isConnector() && isFailing() && rollout.isInstalled() && !rollout.isProven()) {
       return State.FAILED;
     }
     return isFailing() ? State.BLOCKED : State.STARTING;
@@ -246,7 +250,7 @@ final class RolloutNode {
     return pod != null && pod.phase() == Phase.RUNNING;
   }
 
-  private boolean isBetweenPods() {
+  boolean isBetweenPods() {
     return pod == null || pod.phase() == Phase.DELETED;
   }
 

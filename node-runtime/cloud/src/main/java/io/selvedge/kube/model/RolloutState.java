@@ -59,6 +59,10 @@ public record RolloutState(
     return canaryPassed && desired.equals(release);
   }
 
+  boolean isInstalled() {
+    return !proven.isEmpty();
+  }
+
   boolean isProven() {
     return release.equals(proven);
   }

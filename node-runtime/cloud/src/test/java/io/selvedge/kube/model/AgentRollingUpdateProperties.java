@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
+import io.selvedge.intent.KubeObjects;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.kube.model.FakeFleet.Host;
@@ -11,13 +12,11 @@ import java.util.Random;
 import java.util.function.Predicate;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import net.jqwik.api.Tag;
 
 /**
  * Tests the invariants of the rolling update on generated fleets, settings and faults. The operator
  * restarts before every round, and often stops in the middle of its writes.
  */
-@Tag("integration")
 class AgentRollingUpdateProperties {
   private static final int ROUNDS = 80;
   private static final int SETTLING_ROUNDS = 600;
@@ -53,7 +52,7 @@ class AgentRollingUpdateProperties {
     fleet.crashes = host -> host.isConnector() && host.image().equals("new");
     fleet.release("new");
     runWithFaults(() -> {});
-    fleet.release(random.nextBoolean() ? "old" : "fixed");
+    upgrade(random.nextBoolean() ? "old" : "fixed");
     fleet.hosts.values().forEach(host -> host.isOnline = true);
     settle(fleet.workloads.path("image").asText());
   }
@@ -64,7 +63,7 @@ class AgentRollingUpdateProperties {
     fleet.crashes = host -> host.image().equals("new") && (host.name.hashCode() + seed) % 3 == 0;
     fleet.release("new");
     runWithFaults(() -> {});
-    fleet.release("fixed");
+    upgrade("fixed");
     runWithFaults(() -> {});
     fleet.hosts.values().forEach(host -> host.isOnline = true);
     settle("fixed");
@@ -95,6 +94,16 @@ class AgentRollingUpdateProperties {
     }
     fleet.release("old");
     settle("old");
+  }
+
+  /** Waits for the operator's pod first, because only a running operator can hold a release back. */
+  private void upgrade(String image) {
+    var cloud = fleet.host("cloud");
+    cloud.isOnline = true;
+    while (!hasPod(cloud)) {
+      fleet.advance(cloud);
+    }
+    fleet.release(image);
   }
 
   private Host addEdge() {
@@ -145,7 +154,7 @@ class AgentRollingUpdateProperties {
   }
 
   private void deletePod(Host host) {
-    if (!host.pods.isEmpty()) {
+    if (!host.image().isEmpty()) {
       fleet.delete(host, AgentPod.of(host.pods.getFirst()).uid());
     }
   }
@@ -155,7 +164,12 @@ class AgentRollingUpdateProperties {
     var failed = connectors(host -> fleet.crashes.test(host) && hasCrashed(host));
     var before = fleet.hosts.values().stream().filter(Host::isWorking).toList();
     var image = fleet.workloads.path("image").asText();
+    var served = connectors(AgentRollingUpdateProperties::hasPod);
     fleet.plan().stream().limit(maxWrites).forEach(fleet::write);
+
+    if (!hasPassed() && !connectors(AgentRollingUpdateProperties::hasPod).equals(served)) {
+      assertThat(working).as(this::describe).isEmpty();
+    }
 
     var replaced = before.stream().filter(host -> !host.isWorking()).toList();
     if (replaced.stream().anyMatch(Host::isConnector)) {
@@ -174,10 +188,7 @@ class AgentRollingUpdateProperties {
     fleet.now += 10;
     fleet.hosts.values().stream().filter(acts).forEach(fleet::advance);
     var image = fleet.workloads.path("image").asText();
-    var state = fleet.state();
-    boolean hasPassed =
-        state.path("release").asText().startsWith(image) && state.path("canaryPassed").asBoolean();
-    if (image.equals("old") || hasPassed) {
+    if (hasPassed()) {
       return;
     }
     var trying = fleet.hosts.values().stream().filter(host -> host.image().equals(image)).toList();
@@ -189,6 +200,16 @@ class AgentRollingUpdateProperties {
     } else {
       assertThat(edges).as(this::describe).hasSizeLessThan(2);
     }
+  }
+
+  private boolean hasPassed() {
+    var image = fleet.workloads.path("image").asText();
+    var state = RolloutState.read(fleet.state());
+    return image.equals("old") || (state.release().startsWith(image) && state.canaryPassed());
+  }
+
+  private static boolean hasPod(Host host) {
+    return !host.image().isEmpty() && !KubeObjects.isTerminating(host.pods.getFirst());
   }
 
   private boolean hasReceived(Host host, String image) {
