@@ -214,9 +214,6 @@ class OperatorIT {
     settle(() -> images().equals("{cloud1=two, cloud2=two, edge1=one, edge2=two}"));
     nodes.unreachable().clear();
     settle(() -> !images().contains("one") && images().contains("edge1"));
-    assertThat(nodes.history())
-        .containsSubsequence("STARTED one", "FINISHED one", "STARTED broken", "STARTED two")
-        .containsOnlyOnce("STARTED broken", "STARTED two");
   }
 
   private void checkInvalidRolloutSettingsAreRejected() {
@@ -294,6 +291,18 @@ class OperatorIT {
     settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
   }
 
+  private void checkLoopRecordsRollout() throws IOException {
+    assertThat(nodes.history()).as("a restarted operator repeats no event").isEmpty();
+    release("three");
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> !nodes.step() && nodes.history().contains("FINISHED three"));
+    release("two");
+    await().atMost(TIMEOUT).until(() -> !nodes.step() && nodes.history().contains("FINISHED two"));
+    assertThat(nodes.history())
+        .containsExactly("STARTED three", "FINISHED three", "ROLLED_BACK two", "FINISHED two");
+  }
+
   private void checkLoopFixesDriftAndThenIdles() throws Exception {
     var loop = Thread.ofVirtual().start(new Operator(access, objects, nodes).loop());
     try {
@@ -318,6 +327,7 @@ class OperatorIT {
                   .doesNotContain("tianjin", "obsolete")
                   .contains("default-ipv4-ippool"));
       assertThat(nodes.trouble()).isNull();
+      checkLoopRecordsRollout();
     } finally {
       loop.interrupt();
       loop.join();
