@@ -80,7 +80,11 @@ public final class PolicyNatAddressMapBuilder {
       }
     }
     for (var server : dnsServers(plan)) {
-      var fallbacks = gateways(view, isEdge ? plan.peers().keySet() : connectors, server);
+      var fallbacks =
+          gateways(
+              view,
+              isEdge ? plan.peers().keySet() : DnsFallbackPlan.cloudPeers(view, plan).toList(),
+              server);
       for (var protocol : List.of(TransportProtocol.TCP, TransportProtocol.UDP)) {
         relays.add(
             new RelayedPort(fallbacks, protocol, DnsFallbackPlan.PORT, Map.of(server, 53), true));

@@ -4,12 +4,15 @@ package io.selvedge.plan.service;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.CloudPodNetworkSettings;
+import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.ConnectorRanker;
+import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -41,7 +44,7 @@ public record DnsFallbackPlan(
 
   /** The values of the setting {@code dns.fallback}. */
   public enum Mode {
-    /** Queries are redirected to a connector. */
+    /** Queries are redirected to a connector, or from a cloud node to any server in the cloud. */
     CONNECTOR,
     /** Queries are redirected to a Community peer in the same site, or else to a connector. */
     SITE,
@@ -56,7 +59,7 @@ public record DnsFallbackPlan(
    *
    * @param gateway this node's pod gateway address, the source address of the host's queries
    */
-  public record Redirect(IpAddress address, IpAddress server, IpAddress gateway) {}
+  public record Redirect(IpAddress address, IpAddress server, int port, IpAddress gateway) {}
 
   public DnsFallbackPlan {
     addresses = List.copyOf(addresses);
@@ -71,12 +74,13 @@ public record DnsFallbackPlan(
     if (own == null || mode == Mode.OFF) {
       return NONE;
     }
-    boolean serves = own.isConnector() || (mode == Mode.SITE && own.isEdge());
+    boolean attachesPods = !facts.plan().cni().isEmpty();
+    boolean serves = own.isEdge() ? mode == Mode.SITE : own.isConnector() || attachesPods;
     var listeners =
         serves
             ? gateways(facts, own).stream().filter(facts.plan()::hasAddress).toList()
             : List.<IpAddress>of();
-    if (facts.plan().cni().isEmpty()) {
+    if (!attachesPods) {
       return new DnsFallbackPlan("", List.of(), List.of(), listeners);
     }
     var servers = mode == Mode.DROP ? List.<IpAddress>of() : servers(facts, own, mode);
@@ -85,14 +89,18 @@ public record DnsFallbackPlan(
       var server = servers.stream().filter(address::hasFamilyOf).findFirst();
       var gateway = Cidr.gatewayFor(address, own.podCidrs());
       if (server.isPresent() && gateway.isPresent()) {
-        redirects.add(new Redirect(address, server.get(), gateway.get()));
+        int port = server.get().isWithin(own.podCidrs()) ? FabricDnsSettings.PORT : PORT;
+        redirects.add(new Redirect(address, server.get(), port, gateway.get()));
       }
     }
     var bridge = facts.plan().cni().firstEntry().getValue().resource().bridge();
     return new DnsFallbackPlan(bridge, path.servers(), redirects, listeners);
   }
 
-  /** Returns the addresses of the reachable fallback servers, in order of preference. */
+  /**
+   * Returns the addresses of the reachable fallback servers, in order of preference. A cloud node
+   * never uses an edge, which could forge answers. Its last choice is its own pod of CoreDNS.
+   */
   private static List<IpAddress> servers(ServiceDnsSnapshot facts, NodeGrant own, Mode mode) {
     var sitePeers =
         mode == Mode.SITE
@@ -101,14 +109,27 @@ public record DnsFallbackPlan(
                 .map(PeerTunnelPlan::peer)
             : Stream.<RecordSubjectId>empty();
     var connectors = ConnectorRanker.forReaching(facts.plan().self(), facts.view()).stream();
-    return Stream.concat(sitePeers, connectors)
-        .filter(node -> podPeer(facts, node) != null)
-        .filter(node ->
-            facts.links().getOrDefault(node, FlapDampedLinkState.STABLE).state()
-                != FlapDampedLinkState.State.DOWN)
-        .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
-        .flatMap(grant -> gateways(facts, grant).stream())
-        .toList();
+    var otherPeers =
+        own.isEdge() ? Stream.<RecordSubjectId>empty() : cloudPeers(facts.view(), facts.plan());
+    var nodes =
+        Stream.of(sitePeers, connectors, otherPeers)
+            .flatMap(each -> each)
+            .filter(node -> podPeer(facts, node) != null)
+            .filter(node ->
+                facts.links().getOrDefault(node, FlapDampedLinkState.STABLE).state()
+                    != FlapDampedLinkState.State.DOWN)
+            .flatMap(node -> Stream.ofNullable(facts.view().nodeGrant(node)))
+            .flatMap(grant -> gateways(facts, grant).stream());
+    var ownPods =
+        NodeDnsServerAddresses.readyClusterDnsPods(facts)
+            .filter(pod -> !own.isEdge() && pod.isWithin(own.podCidrs()));
+    return Stream.concat(nodes, ownPods).toList();
+  }
+
+  /** Returns the peers of a node that are not edges. */
+  public static Stream<RecordSubjectId> cloudPeers(TrustedFabricView view, NodeNetworkPlan plan) {
+    return plan.peers().keySet().stream()
+        .filter(node -> view.nodeGrant(node) instanceof NodeGrant grant && !grant.isEdge());
   }
 
   /**
@@ -119,7 +140,7 @@ public record DnsFallbackPlan(
     var own = facts.view().nodeGrant(facts.plan().self());
     var owner = facts.view().podCidrOwner(source.asCidr());
     var peer = owner == null ? null : podPeer(facts, owner);
-    return own != null && peer != null && (own.isConnector() || isSitePeer(facts, own, peer))
+    return own != null && peer != null && (!own.isEdge() || isSitePeer(facts, own, peer))
         ? peer.address()
         : null;
   }

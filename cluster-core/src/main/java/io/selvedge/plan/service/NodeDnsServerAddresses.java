@@ -84,6 +84,14 @@ public record NodeDnsServerAddresses(
             .toList());
   }
 
+  /** Returns the addresses of the ready endpoints of the Service {@code kube-dns}. */
+  static Stream<IpAddress> readyClusterDnsPods(ServiceDnsSnapshot facts) {
+    return Stream.ofNullable(dnsService(facts.services(), List.of()))
+        .flatMap(service -> service.pods().stream())
+        .filter(pod -> pod.attributes().condition() == ServiceSpec.EndpointCondition.READY)
+        .flatMap(pod -> Stream.ofNullable(pod.address()));
+  }
+
   /** Returns the server address that receives the queries sent to an address of this path. */
   public IpAddress serverFor(IpAddress address) {
     return servers.contains(address)

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.CloudPodNetworkSettings;
 import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.plan.service.DnsFallbackPlan.Mode;
 import io.selvedge.plan.service.DnsFallbackPlan.Redirect;
@@ -29,7 +30,8 @@ class DnsFallbackPlanTest {
   @Test
   void trustsOnlyConnectorsByDefault() {
     assertThat(plan(1, Mode.CONNECTOR).redirects())
-        .containsExactly(new Redirect(DNS.getFirst(), gateway(0), gateway(1)));
+        .containsExactly(
+            new Redirect(DNS.getFirst(), gateway(0), DnsFallbackPlan.PORT, gateway(1)));
     assertThat(plan(1, Mode.CONNECTOR).listeners()).isEmpty();
     assertThat(plan(0, Mode.CONNECTOR).listeners()).containsExactly(gateway(0));
     assertThat(plan(0, Mode.SITE).redirects()).as("a connector uses no edge").isEmpty();
@@ -52,6 +54,44 @@ class DnsFallbackPlanTest {
     assertThat(plan(1, Mode.SITE).redirects())
         .extracting(Redirect::server)
         .containsExactly(gateway(0));
+  }
+
+  @Test
+  void connectorUsesOnlyAReadyCoreDnsPodOfItsOwnNode() {
+    var own = ServiceFixture.pod(0);
+    var onEdge = ServiceFixture.pod(1);
+    var unready =
+        own.withAttributes(
+            new ServiceSpec.PodAttributes(
+                ServiceSpec.EndpointCondition.UNREADY,
+                "",
+                "",
+                List.of(),
+                List.of(),
+                new TreeMap<>(),
+                new TreeSet<>()));
+    putKubeDns(unready, onEdge);
+    assertThat(plan(0, Mode.CONNECTOR).redirects()).isEmpty();
+
+    putKubeDns(own, onEdge);
+    assertThat(plan(0, Mode.CONNECTOR).redirects())
+        .containsExactly(
+            new Redirect(DNS.getFirst(), IpAddress.parse("10.244.0.7"), 53, gateway(0)));
+    assertThat(plan(0, Mode.DROP).redirects()).isEmpty();
+  }
+
+  private void putKubeDns(ServiceSpec.Pod... pods) {
+    var like = ServiceFixture.till(pods);
+    fabric.putService(
+        new ServiceSpec(
+            "kube-system",
+            "kube-dns",
+            like.clusterIps(),
+            like.ports(),
+            0,
+            like.distribution(),
+            like.pods(),
+            like.options()));
   }
 
   @Test

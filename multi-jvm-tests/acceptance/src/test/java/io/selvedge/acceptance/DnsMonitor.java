@@ -69,6 +69,9 @@ final class DnsMonitor {
   }
 
   private void queryOnce() {
+    if (edges.isEmpty()) {
+      return;
+    }
     var edge = edges.get(random.nextInt(edges.size()));
     var names = List.copyOf(expected.keySet());
     var name = names.get(random.nextInt(names.size()));
@@ -116,7 +119,9 @@ final class DnsMonitor {
   long stop() {
     scheduler.close();
     assertNoMismatches();
-    assertThat(answers).hasPositiveValue();
+    if (!edges.isEmpty()) {
+      assertThat(answers).hasPositiveValue();
+    }
     return answers.get();
   }
 }

@@ -243,14 +243,14 @@ record StaticPolicyNftRules(
             "ct mark & %d != 0 ct status dnat jump dns_fallback"
                 .formatted(DnsFallbackPlan.CONNECTION_MARK),
             "goto drop_egress"));
-    // While the node's DNS server is down, its queries go to another node. They still pass,
+    // While the node's DNS server is down, its queries go to another server. They still pass,
     // unless a policy may restrict the pod's connections to its own node.
     chains.put(
         "dns_fallback",
         List.of(
             "ct original IP saddr . ct original IP saddr @egress_to_node_podsN return",
-            "meta l4proto udp ct reply proto-src " + DnsFallbackPlan.PORT + " accept",
-            "meta l4proto tcp ct reply proto-src " + DnsFallbackPlan.PORT + " accept"));
+            "meta l4proto udp ct reply proto-src { 53, " + DnsFallbackPlan.PORT + " } accept",
+            "meta l4proto tcp ct reply proto-src { 53, " + DnsFallbackPlan.PORT + " } accept"));
     chains.put(
         DENIED_INGRESS,
         List.of(

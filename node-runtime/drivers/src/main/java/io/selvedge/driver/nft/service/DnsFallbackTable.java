@@ -224,11 +224,12 @@ public final class DnsFallbackTable {
                   to(each.address()),
                   ip,
                   each.server().isV6() ? "[" + each.server() + "]" : each.server(),
-                  DnsFallbackPlan.PORT));
-      // Tunnels accept only pod addresses.
+                  each.port()));
+      // Tunnels accept only pod addresses, and a local pod would reply directly over the bridge.
+      var clients = each.port() == DnsFallbackPlan.PORT ? "fib saddr type local " : "";
       snat.add(
-          "%sct original %s daddr %s fib saddr type local snat %2$s to %s"
-              .formatted(to(each.server()), ip, each.address(), each.gateway()));
+          "%sct original %s daddr %s %ssnat %2$s to %s"
+              .formatted(to(each.server()), ip, each.address(), clients, each.gateway()));
     }
     table.chain("to_zone", List.of("ct original zone set " + ZONE));
     table.chain("to_server", dnat);

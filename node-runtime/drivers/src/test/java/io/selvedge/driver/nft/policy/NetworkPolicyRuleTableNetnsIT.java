@@ -424,7 +424,8 @@ class NetworkPolicyRuleTableNetnsIT {
     all.addAll(isolate(pod(3, v6), Hook.EGRESS_TO_NODE));
     sync(all);
     var dns = IpAddress.parse(v6 ? "fd00:53::10" : "10.96.0.10");
-    var redirect = new DnsFallbackPlan.Redirect(dns, remote(v6), pod(GATEWAY, v6));
+    var redirect =
+        new DnsFallbackPlan.Redirect(dns, remote(v6), DnsFallbackPlan.PORT, pod(GATEWAY, v6));
     new DnsFallbackTable(node.commands())
         .apply(new DnsFallbackPlan("cni0", List.of(dns), List.of(redirect), List.of()));
 

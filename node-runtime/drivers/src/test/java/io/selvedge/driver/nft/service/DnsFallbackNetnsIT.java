@@ -46,9 +46,9 @@ class DnsFallbackNetnsIT {
           "cni0",
           DNS,
           List.of(
-              new Redirect(DNS.get(0), SERVERS.get(0), GATEWAYS.get(0)),
-              new Redirect(DNS.get(1), SERVERS.get(1), GATEWAYS.get(1)),
-              new Redirect(KUBE_DNS, SERVERS.get(0), GATEWAYS.get(0))),
+              new Redirect(DNS.get(0), SERVERS.get(0), DnsFallbackPlan.PORT, GATEWAYS.get(0)),
+              new Redirect(DNS.get(1), SERVERS.get(1), DnsFallbackPlan.PORT, GATEWAYS.get(1)),
+              new Redirect(KUBE_DNS, SERVERS.get(0), DnsFallbackPlan.PORT, GATEWAYS.get(0))),
           List.of());
 
   private final NetworkNamespace pod = NetworkNamespace.create("gap-pod");
