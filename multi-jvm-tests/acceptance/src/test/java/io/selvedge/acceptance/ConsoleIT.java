@@ -416,7 +416,8 @@ class ConsoleIT extends SharedDemoLab {
 
   @Test
   @Order(12)
-  void reportsLostConnectionAndThenEndedSession() throws IOException, InterruptedException {
+  void reconnectsAfterARestartAndThenReportsEndedSession()
+      throws IOException, InterruptedException {
     open("map");
     browser.awaitCount(".box", 5);
     fabric.lab().process("cloud1").kill();
@@ -424,6 +425,12 @@ class ConsoleIT extends SharedDemoLab {
     assertThat(browser.texts(".box")).hasSize(5);
     browser.screenshot("disconnected");
 
+    fabric.lab().process("cloud1").start();
+    var _ = newLink();
+    browser.awaitText(".freshness", "Live");
+
+    fabric.lab().process("cloud1").kill();
+    Files.delete(fabric.data("cloud1").resolve("console-sessions"));
     fabric.lab().process("cloud1").start();
     var link = newLink();
     browser.awaitText("h1", "Your session has ended");

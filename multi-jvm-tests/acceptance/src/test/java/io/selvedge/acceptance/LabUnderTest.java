@@ -371,7 +371,7 @@ final class LabUnderTest implements AutoCloseable {
     }
   }
 
-  private Path data(String node) {
+  Path data(String node) {
     return lab.files().resolve("nodes").resolve(node).resolve("data");
   }
 

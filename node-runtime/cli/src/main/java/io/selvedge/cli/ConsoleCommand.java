@@ -2,11 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.fabric8.kubernetes.client.LocalPortForward;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.KubernetesOptions;
+import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.cli.support.OutputOption;
 import io.selvedge.console.ConsoleLoginLink;
@@ -39,7 +42,8 @@ import picocli.CommandLine.Option;
     footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
 final class ConsoleCommand extends CliCommand {
   private static final int MAX_PORT = 65_535;
-  private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration RECONNECT_TIMEOUT = Duration.ofHours(1);
 
   @Mixin private final NodeSocketClient node = new NodeSocketClient();
 
@@ -116,41 +120,77 @@ final class ConsoleCommand extends CliCommand {
         : user + "@" + node;
   }
 
+  /** The port of a pod at which the console answers, and a new link to the console. */
+  private record ConsoleTarget(AgentPodClient.Pod pod, int port, ConsoleLoginLink link) {
+    static ConsoleTarget find(AgentPodClient pods) throws IOException, InterruptedException {
+      var relay = pods.named(ConsoleSocketProxy.POD);
+      if (relay != null) {
+        return new ConsoleTarget(relay, ConsoleServer.DEFAULT_PORT, linkByRelay(pods, relay));
+      }
+      var pod = authority(pods);
+      var link = linkByExec(pods, pod);
+      return new ConsoleTarget(pod, link.port(), link);
+    }
+  }
+
   private int forwardFromCluster() throws IOException, InterruptedException {
     try (var client = kubernetes.connect()) {
       var pods = new AgentPodClient(client);
-      var relay = pods.named(ConsoleSocketProxy.POD);
-      var pod = relay == null ? authority(pods) : relay;
-      var link = relay == null ? linkByExec(pods, pod) : linkByRelay(pods, relay);
+      var target = ConsoleTarget.find(pods);
+      var path = path(target.link());
       // On the authority's host, the console has just started to listen on the default port.
-      int local = freePort();
-      var path = path(link);
-
-      try (var forward =
-              pods.portForward(
-                  pod, relay == null ? link.port() : ConsoleServer.DEFAULT_PORT, local);
-          var console = new PortForwardedConsoleLink(forward.getLocalPort(), path, err())) {
+      var forward = pods.portForward(target.pod(), target.port(), freePort());
+      int local = forward.getLocalPort();
+      try (var console = new PortForwardedConsoleLink(local, path, err())) {
         if (!console.isReachable()) {
-          throw forwardFailure(pod.name());
+          throw forwardFailure(target.pod().name());
         }
         // A browser that is installed as a snap cannot read /tmp or hidden files.
         var home = Path.of(System.getProperty("user.home"));
         show(
-            link,
-            forward.getLocalPort(),
+            target.link(),
+            local,
             _ -> openBrowser(() -> console.writeRedirectPage(home).toString()),
             "to end the session and stop forwarding the port: Ctrl-C");
-        while (forward.isAlive()) {
+        while (true) {
           Thread.sleep(FORWARD_CHECK_INTERVAL);
-          if (!forward.getServerThrowables().isEmpty()) {
-            forward.getServerThrowables().clear();
-            if (!console.isReachable()) {
-              break;
-            }
+          boolean hasErrors = !forward.isAlive() || !forward.getServerThrowables().isEmpty();
+          if (hasErrors && !console.isReachable()) {
+            forward = reconnect(pods, forward, local);
           }
         }
+      } finally {
+        forward.close();
       }
-      throw forwardFailure(pod.name());
+    }
+  }
+
+  /**
+   * Waits until a pod offers the console again, and forwards the same local port to that pod. The
+   * port stays open meanwhile, so that no other program receives the requests of the page.
+   */
+  private LocalPortForward reconnect(AgentPodClient pods, LocalPortForward broken, int local)
+      throws InterruptedException {
+    var poller =
+        new ProgressPoller(
+            FORWARD_CHECK_INTERVAL,
+            RECONNECT_TIMEOUT,
+            cause -> err().printf("reconnecting to the console: %s%n", cause).flush());
+    while (true) {
+      try {
+        var target = ConsoleTarget.find(pods);
+        broken.close();
+        var forward = pods.portForward(target.pod(), target.port(), local);
+        err().printf("reconnected to the console%n").flush();
+        return forward;
+      } catch (IOException | RuntimeException failed) {
+        if (!poller.pause(CommandFailure.firstLine(failed))) {
+          throw new CommandException(
+              ExitCode.UNREACHABLE,
+              "the console has not returned: run 'selvedge doctor', and then this command again",
+              failed);
+        }
+      }
     }
   }
 

@@ -41,6 +41,9 @@ final class FakeExecServer implements AutoCloseable {
   /** The HTTP status with which exec requests are rejected, by pod name. */
   final Map<String, Integer> rejections = new ConcurrentHashMap<>();
 
+  /** The reply to each forwarded connection, by {@code POD:PORT}. */
+  final Map<String, String> ports = new ConcurrentHashMap<>();
+
   /** The request lines, each followed by its authorization and its body. */
   final List<String> requests = new CopyOnWriteArrayList<>();
 
@@ -95,6 +98,19 @@ final class FakeExecServer implements AutoCloseable {
                   request,
                   headers.getOrDefault("authorization", ""),
                   new String(body, StandardCharsets.UTF_8)));
+      var reply = ports.get(request.replaceFirst(".*/(.+)/portforward\\?ports=", "$1:"));
+      if (reply != null) {
+        accept(out, Objects.requireNonNull(headers.get("sec-websocket-key")));
+        var frames = new DataOutputStream(out);
+        // Each of the two channels starts with the port.
+        copy(new ByteArrayInputStream(new byte[2]), 0, frames);
+        copy(new ByteArrayInputStream(new byte[2]), 1, frames);
+        var _ = in.readByte();
+        copy(new ByteArrayInputStream(reply.getBytes(StandardCharsets.UTF_8)), 0, frames);
+        out.write(new byte[] {(byte) 0x88, 2, 3, (byte) 0xe8}); // a normal closure
+        in.transferTo(OutputStream.nullOutputStream());
+        return;
+      }
       if (!request.contains("/exec?")) {
         var found =
             responses.entrySet().stream()

@@ -430,6 +430,11 @@ public final class CloudAuthority implements EmbeddedAuthority {
     revoker = receiver;
   }
 
+  /** See {@link ConsoleServer#restoreSessions}. */
+  public void restoreConsoleSessions(Path file) {
+    console.restoreSessions(file);
+  }
+
   /** Offers the console to the pod for viewers, through sockets in a directory. */
   public void shareConsole(Path directory) {
     runInBackground("console-sockets", () -> console.share(directory));

@@ -56,6 +56,7 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
             exports == null ? objects : objects.andThen(exports));
     authority.runInBackground(
         "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
+    authority.restoreConsoleSessions(node.dataDir().resolve("console-sessions"));
     var sockets = node.all().getString("authority.console-sockets");
     if (!sockets.isEmpty()) {
       authority.shareConsole(Path.of(sockets));

@@ -64,6 +64,18 @@ public final class ConsoleServer implements AutoCloseable {
     this.sessions = new ConsoleSessions(sources.clock());
   }
 
+  /** Keeps the sessions in a file, so that open pages continue after a restart of the agent. */
+  public synchronized void restoreSessions(Path file) {
+    try {
+      sessions.restore(file);
+      if (listener == null && !sessions.isEmpty()) {
+        var _ = open();
+      }
+    } catch (IOException | IllegalArgumentException failed) {
+      LOG.warn("failed to restore the console's sessions: {}", failed.toString());
+    }
+  }
+
   /**
    * Opens the port if necessary, and creates a one-time link.
    *

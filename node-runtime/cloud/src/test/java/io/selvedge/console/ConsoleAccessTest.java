@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +32,39 @@ class ConsoleAccessTest {
   @AfterEach
   void stop() throws Exception {
     console.close();
+  }
+
+  @Test
+  void onlyValidSessionsSurviveARestart() throws Exception {
+    var file = directory.resolve("sessions");
+    console.server.restoreSessions(file);
+    var idle = console.login();
+    console.advance(ConsoleSessions.IDLE_TIMEOUT);
+    var kept = console.login();
+    var link = console.link();
+    var ended = console.login(link);
+    console.get(link.replace("/login", "/logout"));
+    assertThat(Files.getPosixFilePermissions(file))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+
+    console.close();
+    console = new ConsoleFixture(directory.resolve("restarted"));
+    console.server.restoreSessions(file);
+
+    assertThat(console.server.stopIfUnused()).as("the port is closed").isFalse();
+    var _ = console.link();
+    assertThat(console.get(kept.api() + "nodes", kept.cookie()).status()).isEqualTo(200);
+    assertThat(console.get(idle.api() + "nodes", idle.cookie()).status()).isEqualTo(401);
+    assertThat(console.get(ended.api() + "nodes", ended.cookie()).status()).isEqualTo(401);
+  }
+
+  @Test
+  void startsWithoutSessionsIfTheirFileIsCorrupt() throws IOException {
+    console.server.restoreSessions(Files.writeString(directory.resolve("sessions"), "{"));
+
+    assertThat(console.server.stopIfUnused()).isTrue();
+    var login = console.login();
+    assertThat(console.get(login.api() + "nodes", login.cookie()).status()).isEqualTo(200);
   }
 
   @Test
