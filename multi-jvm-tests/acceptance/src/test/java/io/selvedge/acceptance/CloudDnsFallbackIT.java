@@ -154,7 +154,7 @@ class CloudDnsFallbackIT {
     return node.runOrThrow("nft", "list ruleset").contains("chain to_server");
   }
 
-  /** Stands in for CoreDNS until the sockets are closed. */
+  /** Answers in place of CoreDNS until the sockets are closed. */
   private static void serve(DatagramSocket udp, ServerSocket tcp) {
     Thread.startVirtualThread(() -> {
       while (!udp.isClosed()) {

@@ -19,11 +19,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -156,6 +158,8 @@ class InstallCommandsIT {
       workstation.checkInterruptedInstall();
       workstation.checkInterruptedUpgrade();
       workstation.checkTimeoutAndRollback();
+      workstation.checkRollbackOfFailedHelmWait();
+      workstation.mistypeTags();
       workstation.checkUninstallAndReinstall();
       workstation.checkPurgeAfterUninstall();
     }
@@ -322,11 +326,69 @@ class InstallCommandsIT {
           .doesNotContain("broken", "first");
     }
 
+    /** The new authority crashes, and Helm marks the revision as failed after applying it. */
+    void checkRollbackOfFailedHelmWait() throws Exception {
+      assertThat(
+              helmUpgrade(
+                  "--set=connector.image.tag=crashes",
+                  "--set=console.viewers[0].kind=Group,console.viewers[0].name=desk",
+                  "--no-hooks",
+                  "--wait",
+                  "--timeout=3s"))
+          .isNotZero();
+      kubectl("delete", "pods", "-l", "app.kubernetes.io/component=cloud", "--force");
+      var rollout = run("rollout");
+      setStatus(
+          rollout,
+          "app.kubernetes.io/component=cloud",
+          "containerStatuses: [{ name: node, state: { terminated: { exitCode: 1, message: boom } }"
+              + " }]");
+      assertThat(rollout.expect(1).err().toString()).contains("boom", "run 'selvedge rollback'");
+
+      assertThat(run("rollback", "--no-wait").expect(0).err().toString())
+          .contains("deleted the authority's pod");
+      assertThat(kubectl("get", "daemonset/cloud", "-o", "jsonpath={.spec}"))
+          .doesNotContain("crashes");
+      assertThat(kubectl("get", "statefulsets", "-o", "name")).isEmpty();
+    }
+
+    /** Leaves a deployed, a failed and a pending revision, none of whose images exist. */
+    void mistypeTags() throws Exception {
+      var image = kubectl("get", "fabric/beijing", "-o", "jsonpath={.spec.workloads.image}");
+      kubectl("patch", "configmap/operator", "--patch=data: { proven: '%s 1' }".formatted(image));
+      assertThat(helmUpgrade("--set=agent.image.tag=nxet", "--no-hooks")).isZero();
+      assertThat(helmUpgrade("--set=image.tag=nxet", "--timeout=2s")).isNotZero();
+      var abandoned = hookPod();
+      var pending = run("upgrade", "--tag=nxet2");
+      pending.awaitThat("a new pod", () -> !List.of("", abandoned).contains(hookPod()));
+      killHelmAt(pending, "pending-upgrade");
+    }
+
+    private int helmUpgrade(String... arguments) throws Exception {
+      var command =
+          new ArrayList<>(
+              List.of(
+                  helm,
+                  "upgrade",
+                  "selvedge",
+                  "../../deploy/chart",
+                  "--namespace=selvedge",
+                  "--reuse-values",
+                  "--kubeconfig=" + cluster.kubeconfig()));
+      command.addAll(List.of(arguments));
+      var process = new ProcessBuilder(command).redirectErrorStream(true).start();
+      System.out.print(new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+      return process.waitFor();
+    }
+
     void checkUninstallAndReinstall() throws Exception {
       assertThat(run("uninstall").expect(2).err().toString()).contains("--yes");
       var uninstall = run("uninstall", "--yes");
       setStatus(uninstall, "job-name=clean-nodes", "phase: Succeeded");
       uninstall.awaitMessage("waiting for cloud1");
+      assertThat(kubectl("get", "daemonset/uninstall", "-o", "jsonpath={.spec}"))
+          .doesNotContain("nxet");
+      assertThat(hookPod()).isEmpty();
       kubectl("delete", "pods", "-l", "selvedge.io/placement", "--force");
       setStatus(
           uninstall,
@@ -522,6 +584,7 @@ class InstallCommandsIT {
           Stream.concat(
                   Stream.of(arguments),
                   Stream.of("--kubeconfig=" + cluster.kubeconfig(), "--helm=" + helm))
+              .filter(each -> !arguments[0].equals("rollout") || !each.startsWith("--helm="))
               .toArray(String[]::new);
       var out = new StringWriter();
       var err = new StringWriter();

@@ -330,7 +330,11 @@ class KubernetesCommandRouterTest {
 
   @Test
   void rolloutWaitsForTheOperatorAndReplacesAFailingAuthority() {
-    objects("GET .*/fabrics", "Fabric", "{'metadata': {'generation': 2}, 'status': {}}");
+    objects(
+        "GET .*/fabrics",
+        "Fabric",
+        "{'metadata': {'generation': 2}, 'spec': {'connectors': [{'node': 'cloud1'}]}, 'status':"
+            + " {}}");
     server.responses.remove(FABRICS);
     objects(
         "GET .*/daemonsets",
@@ -357,7 +361,19 @@ class KubernetesCommandRouterTest {
     assertThat(run("rollout --timeout 0").out()).isEqualTo("all pods are up to date\n  - note\n");
     objects("GET .*/pods", "Pod", failing.formatted("selvedge.io/hash"));
     assertThat(run("rollout --timeout 0").err())
-        .contains("deleted the outdated pod old", "ErrImagePull");
+        .contains("deleted the outdated pod old", "ErrImagePull", "run 'selvedge rollback'");
+    objects(
+        "GET .*/pods", "Pod", failing.formatted("selvedge.io/hash").replace("cloud1", "cloud2"));
+    assertThat(run("rollout --timeout 0").err())
+        .as("the operator's task")
+        .doesNotContain("deleted");
+
+    objects("GET .*/pods", "Pod", failing.formatted("selvedge.io/hash").replace("'1'", "'2'"));
+    var crashed = run("rollout --timeout 1h");
+    assertThat(crashed.err())
+        .contains("the authority's pod is not running", "run 'selvedge rollback'")
+        .doesNotContain("deleted");
+    assertThat(crashed.code()).isEqualTo(1);
   }
 
   private void objects(String request, String kind, String items) {

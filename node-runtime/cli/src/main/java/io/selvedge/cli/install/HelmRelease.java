@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -102,10 +103,25 @@ record HelmRelease(List<Revision> revisions) {
 
   /** Returns the last revision that Helm completed, unless the release was uninstalled since. */
   Optional<Revision> deployed() {
-    return revisions.reversed().stream()
-        .takeWhile(each -> !each.status().startsWith("uninstall"))
-        .filter(Revision::isComplete)
-        .findFirst();
+    return history().filter(Revision::isComplete).findFirst();
+  }
+
+  /** Returns the revisions since the last uninstall, newest first. */
+  private Stream<Revision> history() {
+    return revisions.reversed().stream().takeWhile(each -> !each.status().startsWith("uninstall"));
+  }
+
+  /**
+   * Returns the last revision whose images are known to work, preferably a complete one. Helm marks
+   * a revision as deployed although its pods fail, and as failed if it only stops waiting for them.
+   *
+   * @param provenImage the last agent image that reached the whole fleet
+   */
+  Optional<Revision> lastWorking(String provenImage) {
+    return history()
+        .filter(each -> each.agentImage().equals(provenImage))
+        .min(Comparator.comparing(each -> !each.isComplete()))
+        .or(this::deployed);
   }
 
   Revision requireDeployed() {
@@ -123,25 +139,18 @@ record HelmRelease(List<Revision> revisions) {
    */
   Revision rollbackTarget(@Nullable Integer number, String provenImage) {
     var current = requireDeployed();
-    boolean isProven = provenImage.isEmpty() || provenImage.equals(current.agentImage());
-    if (number == null
-        && (current.isRollback() || (isProven && !current.equals(revisions.getLast())))) {
+    var working = lastWorking(provenImage).filter(Revision::isComplete).orElse(current);
+    if (number == null && current.isRollback()) {
       return current;
     }
-    var targets =
-        revisions.reversed().stream()
-            .takeWhile(each -> !each.status().startsWith("uninstall"))
-            .filter(Revision::isComplete)
-            .filter(each ->
-                number == null
-                    ? !each.content().equals(current.content())
-                    : each.number() == number)
-            .toList();
-    return targets.stream()
+    if (number == null && !working.equals(revisions.getLast())) {
+      return working;
+    }
+    return history()
+        .filter(Revision::isComplete)
         .filter(each ->
-            each.agentImage().equals(provenImage) && !provenImage.equals(current.agentImage()))
+            number == null ? !each.content().equals(current.content()) : each.number() == number)
         .findFirst()
-        .or(() -> targets.stream().findFirst())
         .orElseThrow(() ->
             CommandException.notFound(
                 "the Helm release has no such earlier revision: see 'helm history selvedge -n"

@@ -269,9 +269,6 @@ final class HelmReleaseSteps implements AutoCloseable {
               List.of(),
               List.of()));
     }
-    // Helm 4 does not wait until the pod of an earlier hook is gone. It would take that pod for
-    // the new hook, and then wait for a pod that no longer exists.
-    cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/try-images?gracePeriodSeconds=0");
     print("running Helm with the chart " + chart.appVersion());
     helm.deploy(
         chart,
@@ -282,7 +279,7 @@ final class HelmReleaseSteps implements AutoCloseable {
         });
   }
 
-  /** Deletes the revisions with which an interrupted or failed Helm process blocks the release. */
+  /** Deletes the objects with which an interrupted or failed Helm process blocks the release. */
   private void recoverRelease() throws IOException {
     var release = cluster.readRelease();
     if (!release.equals(baseline)) {
@@ -295,6 +292,9 @@ final class HelmReleaseSteps implements AutoCloseable {
               .formatted(revision.number(), revision.status()));
       cluster.delete(InstallKubernetesClient.NAMESPACED + "secrets/" + revision.secret());
     }
+    // Helm 4 does not wait until the pod of an earlier hook is gone. It would take that pod for
+    // the new hook, and then wait for a pod that no longer exists.
+    cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/try-images?gracePeriodSeconds=0");
   }
 
   /** Prints the pods that cannot start, such as those of the hooks for which Helm waits. */
@@ -338,23 +338,24 @@ final class HelmReleaseSteps implements AutoCloseable {
 
   /** Waits until every reachable node runs the release's pods. Fails when the rollout stops. */
   InstallProgress awaitRollout() throws InterruptedException {
-    return await(() -> {
-      var facts = cluster.readProgress();
-      cluster.deleteFailingOutdatedPods(facts, this::printOnce);
-      var rollout = InstallProgress.rolloutStatus(facts);
-      if (rollout.phase() == RolloutPhase.STOPPED) {
-        throw CommandException.failed(
-            rollout.message()
-                + "\n"
-                + "The rollout resumes when the cause is fixed. To follow it, run 'selvedge"
-                + " rollout'; to undo it, run 'selvedge rollback'.");
-      }
-      return new InstallProgress(
-          rollout.phase() == RolloutPhase.COMPLETE,
-          rollout.message(),
-          InstallProgress.obstacles(facts),
-          InstallProgress.operatorNotes(facts));
-    });
+    var advice =
+        "To follow the rollout, run 'selvedge rollout'; to undo it, run 'selvedge rollback'.";
+    return await(
+        advice,
+        () -> {
+          var facts = cluster.readProgress();
+          cluster.deleteFailingOutdatedPods(facts, this::printOnce);
+          var rollout = InstallProgress.rolloutStatus(facts);
+          if (rollout.phase() == RolloutPhase.STOPPED) {
+            throw CommandException.failed(
+                rollout.message() + "\nThe rollout resumes when the cause is fixed. " + advice);
+          }
+          return new InstallProgress(
+              rollout.phase() == RolloutPhase.COMPLETE,
+              rollout.message(),
+              InstallProgress.obstacles(facts),
+              InstallProgress.operatorNotes(facts));
+        });
   }
 
   /** Prints the result of a change to the release, after the rollout unless --no-wait is set. */
@@ -374,8 +375,13 @@ final class HelmReleaseSteps implements AutoCloseable {
     helm.rollBack(revision, this::renewLease);
   }
 
-  /** Polls a step until it is complete. Each new summary restarts the default timeout. */
   InstallProgress await(IoSupplier<InstallProgress> source) throws InterruptedException {
+    return await("Run the same command again to continue.", source);
+  }
+
+  /** Polls a step until it is complete. Each new summary restarts the default timeout. */
+  private InstallProgress await(String timeoutAdvice, IoSupplier<InstallProgress> source)
+      throws InterruptedException {
     var poller = new ProgressPoller(POLL_INTERVAL, options.timeout.remaining());
     while (true) {
       InstallProgress progress;
@@ -399,14 +405,15 @@ final class HelmReleaseSteps implements AutoCloseable {
           : poller.pause())) {
         var details = ImmutableCopies.concat(progress.obstacles(), progress.notes());
         throw CommandException.failed(
-            "%s: %s%s\nRun the same command again to continue."
+            "%s: %s%s\n%s"
                 .formatted(
                     options.timeout.describeExpiry(),
                     progress.summary(),
                     details.stream()
                         .limit(MAX_OBSTACLES)
                         .map(each -> "\n  - " + each)
-                        .collect(Collectors.joining())));
+                        .collect(Collectors.joining()),
+                    timeoutAdvice));
       }
     }
   }

@@ -14,6 +14,7 @@ import io.selvedge.intent.WatchedKubernetesKind;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.RolloutState;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -156,6 +157,11 @@ record InstallKubernetesClient(KubeApiClient client) {
       delete(NAMESPACED + "pods/" + pod);
       report.accept("deleted the outdated pod " + pod);
     }
+  }
+
+  /** Returns the last agent image that reached the whole fleet, or an empty string. */
+  String readProvenImage() throws IOException {
+    return RolloutState.read(get(NAMESPACED + "configmaps/operator").path("data")).provenImage();
   }
 
   HelmRelease readRelease() throws IOException {

@@ -3,6 +3,7 @@
 package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -86,14 +87,11 @@ record InstallProgress(
 
   /** Returns the state of the rolling update, or the reason why the operator reports none. */
   static RolloutStatus rolloutStatus(KubernetesClusterFacts facts) {
-    for (var object : facts.all("Pod")) {
-      var pod = AgentPod.of(object);
-      if (pod.component().equals("cloud")
-          && pod.phase() == AgentPod.Phase.WAITING
-          && !pod.failure().isEmpty()
-          && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
+    for (var pod : authorityPods(facts)) {
+      if (isFailing(pod) && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
+        // The operator runs in this pod, and so cannot report that the rollout has stopped.
         return new RolloutStatus(
-            RolloutPhase.UPDATING,
+            isOutdated(pod, facts) ? RolloutPhase.UPDATING : RolloutPhase.STOPPED,
             "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
                 .formatted(pod.failure(), pod.name()));
       }
@@ -193,10 +191,13 @@ record InstallProgress(
         obstacles.add(
             "%s cannot be scheduled: %s".formatted(subject, message(object, "PodScheduled")));
       } else if (!unavailableImage(object).isEmpty()) {
+        var fix =
+            pod.name().startsWith("uninstall-")
+                ? "run 'kubectl -n selvedge set image daemonset/uninstall leave=IMAGE done=IMAGE'"
+                : "correct --registry, --tag or --pull-secret";
         obstacles.add(
-            ("%s cannot pull %s: push the image, or correct --registry, --tag or --pull-secret;"
-                    + " see 'kubectl -n selvedge describe pod %s'")
-                .formatted(subject, unavailableImage(object), pod.name()));
+            "%s cannot pull %s: push the image, or %s; see 'kubectl -n selvedge describe pod %s'"
+                .formatted(subject, unavailableImage(object), fix, pod.name()));
       } else if (!pod.failure().isEmpty() && pod.phase() != AgentPod.Phase.RUNNING) {
         obstacles.add("%s is not running: %s".formatted(subject, pod.failure()));
       }
@@ -220,6 +221,16 @@ record InstallProgress(
   static boolean hasNeverStarted(KubernetesClusterFacts facts) {
     return !facts.hasFabricRun()
         && facts.all("Pod").stream().anyMatch(pod -> !unavailableImage(pod).isEmpty());
+  }
+
+  /** Returns whether kubelets fail to pull an image, and no pod runs it. */
+  static boolean isUnavailable(KubernetesClusterFacts facts, String image) {
+    var pods =
+        facts.all("Pod").stream()
+            .filter(pod -> pod.at("/spec/containers/0/image").asText().equals(image))
+            .toList();
+    return pods.stream().anyMatch(pod -> unavailableImage(pod).equals(image))
+        && pods.stream().noneMatch(pod -> AgentPod.of(pod).phase() == AgentPod.Phase.RUNNING);
   }
 
   /** Returns the first image that the kubelet fails to pull for a pod, or an empty string. */
@@ -246,21 +257,31 @@ record InstallProgress(
    * replace such a pod, because the operator runs in it.
    */
   static List<String> failingOutdatedPods(KubernetesClusterFacts facts) {
-    var hash =
-        facts
-            .named("DaemonSet", "cloud")
-            .at("/spec/template/metadata/annotations")
-            .path("selvedge.io/hash")
-            .asText();
-    return facts.all("Pod").stream()
-        .map(AgentPod::of)
-        .filter(
-            pod -> pod.component().equals("cloud") && !hash.isEmpty() && !pod.hash().equals(hash))
+    return authorityPods(facts).stream()
+        .filter(pod -> isOutdated(pod, facts))
         .filter(pod ->
-            pod.phase() == AgentPod.Phase.UNPLACED
-                || (pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty())
-                || (pod.phase() != AgentPod.Phase.DELETED && !facts.hasFabricRun()))
+            pod.phase() == AgentPod.Phase.UNPLACED || isFailing(pod) || !facts.hasFabricRun())
         .map(AgentPod::name)
         .toList();
+  }
+
+  /** Returns the pods on the authority's node that are not being deleted. */
+  static List<AgentPod> authorityPods(KubernetesClusterFacts facts) {
+    var node = AgentPodClient.authorityNode(facts.fabric());
+    return facts.all("Pod").stream()
+        .map(AgentPod::of)
+        .filter(pod -> pod.component().equals("cloud") && pod.node().equals(node))
+        .filter(pod -> pod.phase() != AgentPod.Phase.DELETED)
+        .toList();
+  }
+
+  private static boolean isFailing(AgentPod pod) {
+    return pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty();
+  }
+
+  private static boolean isOutdated(AgentPod pod, KubernetesClusterFacts facts) {
+    var template = facts.named("DaemonSet", "cloud").at("/spec/template");
+    var hash = KubeObjects.annotation(template, "selvedge.io/hash");
+    return !hash.isEmpty() && !pod.hash().equals(hash);
   }
 }

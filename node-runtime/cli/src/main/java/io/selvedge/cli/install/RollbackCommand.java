@@ -4,7 +4,6 @@ package io.selvedge.cli.install;
 
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
-import io.selvedge.kube.model.RolloutState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -30,10 +29,8 @@ public final class RollbackCommand extends CliCommand {
 
     try (var session = new HelmReleaseSteps(options, err())) {
       var release = session.readRelease();
-      var operator =
-          session.cluster().get(InstallKubernetesClient.NAMESPACED + "configmaps/operator");
-      var target =
-          release.rollbackTarget(revision, RolloutState.read(operator.path("data")).provenImage());
+      var cluster = session.cluster();
+      var target = release.rollbackTarget(revision, cluster.readProvenImage());
       var change =
           "rollback to Helm revision %d (%s)".formatted(target.number(), target.agentImage());
       if (options.dryRun.isSet()) {
@@ -45,6 +42,14 @@ public final class RollbackCommand extends CliCommand {
                 + " REVISION'");
       } else {
         session.rollBack(target.number());
+      }
+      // The operator runs in this pod, and so cannot replace it if it crashes or hangs.
+      for (var pod : InstallProgress.authorityPods(cluster.readProgress())) {
+        if (!pod.ready()) {
+          cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/" + pod.name());
+          session.print(
+              "deleted the authority's pod %s, which was not ready".formatted(pod.name()));
+        }
       }
       session.finishRollout(out(), change);
     }

@@ -86,6 +86,10 @@ public final class UninstallCommand extends CliCommand {
             "the cluster %s has no Helm release of Selvedge; nothing was changed"
                 .formatted(facts.server()));
       }
+      var working = release.lastWorking(cluster.readProvenImage()).orElse(null);
+      if (working != null && facts.hasFabricRun()) {
+        requireCleanupPossible(release, working, cluster.readProgress());
+      }
       var action =
           "remove Selvedge%s from the cluster %s and disconnect its pods"
               .formatted(
@@ -100,6 +104,14 @@ public final class UninstallCommand extends CliCommand {
               ? HelmValueDetector.authorityNode(values)
               : facts.keyRecord().path("node").asText("the authority's host");
       if (release.exists()) {
+        if (working != null && !working.equals(release.revisions().getLast())) {
+          // Helm takes the cleanup pods from the last revision, even if that revision has failed.
+          session.print(
+              "the last upgrade did not finish; restoring Helm revision %d, whose images can clean the hosts"
+                  .formatted(working.number()));
+          var _ = session.readRelease();
+          session.rollBack(working.number());
+        }
         if (facts.hasFabricRun()) {
           cluster.apply(
               FabricKeyDirectory.record(
@@ -181,6 +193,23 @@ public final class UninstallCommand extends CliCommand {
     return cleanup.at("/spec/template/spec/nodeSelector").has("selvedge.io/nowhere") && !purges
         ? MissingNode.getInstance()
         : cleanup;
+  }
+
+  /** Rejects an uninstall with a revision that cannot clean the hosts as the user has specified. */
+  static void requireCleanupPossible(
+      HelmRelease release, HelmRelease.Revision working, KubernetesClusterFacts progress) {
+    var settings = working.values().path("uninstall");
+    if (!settings.equals(release.values().path("uninstall"))) {
+      throw CommandException.failed(
+          "an unfinished upgrade changed the 'uninstall' values, and nothing was removed: run"
+              + " 'selvedge rollback', set the values again, and repeat this command");
+    }
+    if (settings.path("hosts").asBoolean(true)
+        && InstallProgress.isUnavailable(progress, working.agentImage())) {
+      throw CommandException.failed(
+          "the nodes cannot pull %s, which cleans the hosts, and nothing was removed: push the image, or correct it with 'selvedge upgrade'"
+              .formatted(working.agentImage()));
+    }
   }
 
   /** Rejects a fabric that would continue to run, because no Helm release contains it. */

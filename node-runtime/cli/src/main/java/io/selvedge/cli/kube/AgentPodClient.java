@@ -98,14 +98,17 @@ public final class AgentPodClient {
    * not have the authority's directory.
    */
   public Pod authority() throws IOException {
-    var fabric = fabric();
-    var node =
-        fabric
-            .at("/metadata/annotations/selvedge.io~1authority-node")
-            .asText(fabric.at("/spec/connectors/0/node").asText());
+    var node = authorityNode(fabric());
     return running(
         cloudPods().stream().filter(pod -> pod.node().equals(node)).toList(),
         "of the authority on the node " + node);
+  }
+
+  /** Returns the name of the node on which a Fabric places the authority. */
+  public static String authorityNode(JsonNode fabric) {
+    return fabric
+        .at("/metadata/annotations/selvedge.io~1authority-node")
+        .asText(fabric.at("/spec/connectors/0/node").asText());
   }
 
   /** Returns the pod with a name, or null if it does not run or a kubelet has created it. */

@@ -61,11 +61,30 @@ class HelmReleaseTest {
     "a b c, a, 1",
     "a b c, c, 2",
     "a b c!, b, 2",
+    "a b c!, c, 2",
+    "a b!, b, 1",
+    "a b c! d!, a, 1",
     "a b a<, a, 3",
     "a b a< c, a, 3"
   })
   void rollsBackToTheLastRevisionThatWorked(String history, String proven, int expected) {
     assertThat(release(history).rollbackTarget(null, proven).number()).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a b, b, 2",
+    "a b, a, 1",
+    "a b!, a, 1",
+    "a a!, a, 1",
+    "a b!, '', 1",
+    "a b!, b, 2",
+    "a b c! d!, a, 1",
+    "a b a<, a, 3"
+  })
+  void findsTheLastRevisionWhoseImagesWork(String history, String proven, int expected) {
+    assertThat(release(history).lastWorking(proven).map(HelmRelease.Revision::number))
+        .contains(expected);
   }
 
   @Test

@@ -26,6 +26,34 @@ class ReleaseGuardsTest {
   }
 
   @Test
+  void uninstallRejectsARevisionThatCannotCleanTheHostsAsSpecified() {
+    var working = revision("{}");
+    var release = new HelmRelease(List.of(working));
+    var pod =
+        "spec: { nodeName: edge1, containers: [{ name: node, image: edge }] }, status: {"
+            + " containerStatuses: [{ name: node, state: %s }] }";
+    var cluster =
+        InstallFixture.typical()
+            .add("Pod", "a", pod.formatted("{ waiting: { reason: ErrImagePull } }"));
+    assertThatThrownBy(
+            () -> UninstallCommand.requireCleanupPossible(release, working, cluster.facts()))
+        .hasMessageContaining("cannot pull edge, which cleans the hosts, and nothing was removed");
+
+    cluster.add("Pod", "b", pod.formatted("{ running: {} }"));
+    UninstallCommand.requireCleanupPossible(release, working, cluster.facts());
+
+    var keepsHosts = new HelmRelease(List.of(working, revision("uninstall: { hosts: false }")));
+    assertThatThrownBy(
+            () -> UninstallCommand.requireCleanupPossible(keepsHosts, working, cluster.facts()))
+        .hasMessageContaining("run 'selvedge rollback'");
+  }
+
+  private static HelmRelease.Revision revision(String values) {
+    return new HelmRelease.Revision(
+        "", 1, "deployed", "0.1.0", ChartValues.parse(values), "edge", false);
+  }
+
+  @Test
   void failedPurgeNamesAllHostsWithKeys() {
     var cluster =
         InstallFixture.typical().node("cloud2", "{ node-role.kubernetes.io/connector: agent }", "");
