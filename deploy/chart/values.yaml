@@ -22,6 +22,9 @@ cluster:
   # `node-role.kubernetes.io/selvedge-authority`, and the connectors' label needs the value `agent`.
   # An upgrade cannot set or clear it. See docs/how-to/install.md.
   authorityNode: ""
+  # Further Nodes that run the authority, for high availability. They need the label
+  # `node-role.kubernetes.io/selvedge-authority` and an invitation.
+  moreAuthorityNodes: []
   # The days for which the audit log retains the reports of nodes and the versions of Services.
   # `0` retains everything.
   auditRetentionDays: 400
@@ -185,8 +188,8 @@ globalServices:
   # Whether those CRDs are ordinary objects of the chart, which replace any existing ones. Set it for Argo CD.
   manageCRDs: false
 
-# Installs admission policies that reject overlapping CIDRs, prevent kubelets from changing Selvedge's
-# annotations and labels on their Nodes, and limit the connector's write access.
+# Installs admission policies that reject overlapping CIDRs, prevent nodes from changing their roles and
+# Selvedge's other labels and annotations, and limit the connector's write access.
 admission: true
 
 console:

@@ -2,8 +2,8 @@
 # Copyright the Selvedge authors
 
 # A kubelet can annotate its own Node, and edges may be physically accessible to attackers. This
-# policy prevents kubelets from changing the fabedge.io annotations, and the address that Prometheus
-# scrapes.
+# policy prevents kubelets, and KubeEdge's CloudCore on their behalf, from changing the fabedge.io
+# annotations, the pod CIDRs and the address that Prometheus scrapes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: selvedge-kubelets }
@@ -12,7 +12,8 @@ spec:
     resourceRules:
     - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [nodes, nodes/status] }
   matchConditions:
-  - { name: kubelet, expression: "'system:nodes' in request.userInfo.groups" }
+  - name: node
+    expression: "'system:nodes' in request.userInfo.groups || request.userInfo.username.matches('^system:serviceaccount:[^:]+:cloudcore$')"
   variables:
   - { name: protected, expression: "'fabedge[.]io/|^selvedge[.]io/metrics-address$'" }
   - { name: now, expression: "object.metadata.?annotations.orValue({})" }
@@ -22,33 +23,40 @@ spec:
       variables.now.all(k, !k.matches(variables.protected) || (k in variables.before && variables.before[k] == variables.now[k]))
       && variables.before.all(k, !k.matches(variables.protected) || k in variables.now)
     message: kubelets must not change fabedge.io annotations; set them with kubectl. The same applies to selvedge.io/metrics-address
+  - expression: "object.?spec.?podCIDRs.orValue([]) == (oldObject == null ? [] : oldObject.?spec.?podCIDRs.orValue([]))"
+    message: a node must not choose its pod CIDRs; let Kubernetes or Selvedge assign them
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: { name: selvedge-kubelets }
 spec: { policyName: selvedge-kubelets, validationActions: [Deny] }
 ---
-# Communities select edges by their labels. This policy prevents a registered node from changing the
-# protected ones, also through KubeEdge's CloudCore, to which NodeRestriction does not apply.
+# Labels request a node's role, and Communities select edges by them. This policy prevents a node from
+# registering with a privileged role and from changing the protected labels later, also through
+# KubeEdge's CloudCore, to which NodeRestriction does not apply.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: selvedge-node-labels }
 spec:
   matchConstraints:
     resourceRules:
-    - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [nodes, nodes/status] }
+    - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [nodes, nodes/status] }
   matchConditions:
   - name: node
     expression: "'system:nodes' in request.userInfo.groups || request.userInfo.username.matches('^system:serviceaccount:[^:]+:cloudcore$')"
   variables:
-  - { name: protected, expression: "'^(selvedge[.]io|(.+[.])?node-restriction[.]kubernetes[.]io)/'" }
+  - { name: privileged, expression: "'^node-role[.]kubernetes[.]io/(connector|cloud-agent|selvedge-.*)$'" }
+  - name: protected
+    expression: >-
+      variables.privileged + (oldObject == null ? '' :
+      '|^node-role[.]kubernetes[.]io/edge$|^(selvedge[.]io|(.+[.])?node-restriction[.]kubernetes[.]io)/')
   - { name: now, expression: "object.metadata.?labels.orValue({})" }
-  - { name: before, expression: "oldObject.metadata.?labels.orValue({})" }
+  - { name: before, expression: "oldObject == null ? {} : oldObject.metadata.?labels.orValue({})" }
   validations:
   - expression: >-
       variables.now.all(k, !k.matches(variables.protected) || (k in variables.before && variables.before[k] == variables.now[k]))
       && variables.before.all(k, !k.matches(variables.protected) || k in variables.now)
-    message: a node must not change its labels with the prefix selvedge.io or node-restriction.kubernetes.io; set them with kubectl
+    message: a node must not change its labels for roles, or with the prefix selvedge.io or node-restriction.kubernetes.io; set them with kubectl
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -73,3 +81,23 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: { name: selvedge-mirror-pods }
 spec: { policyName: selvedge-mirror-pods, validationActions: [Deny] }
+---
+# Network policies and Services select pods by their labels, which a status update can change too.
+# NodeRestriction prevents this for kubelets, and this policy for KubeEdge's CloudCore.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: selvedge-pod-labels }
+spec:
+  matchConstraints:
+    resourceRules:
+    - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status] }
+  matchConditions:
+  - { name: cloudcore, expression: "request.userInfo.username.matches('^system:serviceaccount:[^:]+:cloudcore$')" }
+  validations:
+  - expression: "object.metadata.?labels.orValue({}) == oldObject.metadata.?labels.orValue({})"
+    message: a node must not change the labels of its pods; set them with kubectl
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: selvedge-pod-labels }
+spec: { policyName: selvedge-pod-labels, validationActions: [Deny] }

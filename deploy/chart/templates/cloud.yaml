@@ -7,10 +7,13 @@
 {{- /* Lets the operator create the successor of its own pod while a release waits for its canaries. */}}
 {{- $_ = set $node "lifecycle" (dict "preStop" (dict "sleep" (dict "seconds" 3))) }}
 
-{{- /* Selects the Node by name: other connectors have the same label. */}}
+{{- /* Selects the Nodes only by name. This pod's token has the operator's permissions, so no label may bring it to another host. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
-{{- $named := dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list (include "selvedge.authorityNode" .)))) }}
-{{- $_ = set $roles "nodeSelectorTerms" (prepend (rest $roles.nodeSelectorTerms) $named) }}
+{{- $named := list }}
+{{- range prepend (.Values.cluster.moreAuthorityNodes | default list) (include "selvedge.authorityNode" .) }}
+{{- $named = append $named (dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list .)))) }}
+{{- end }}
+{{- $_ = set $roles "nodeSelectorTerms" $named }}
 
 {{- $settings := printf
   "selvedge.log=%s selvedge.node.reconcile.interval=%s selvedge.node.authority.certificate-lifetime=%dd"
@@ -21,9 +24,9 @@
 {{- if not (include "selvedge.usesMcs" .) }}{{ $settings = print $settings " selvedge.node.authority.mcs=off" }}{{ end }}
 {{- $env := $node.env }}
 {{- if .Values.cluster.authorityNode }}
-{{- /* This pod's token has the operator's permissions, so no label may bring it to a connector. */}}
-{{- range $roles.nodeSelectorTerms }}
-{{- $_ = set . "matchExpressions" (append (.matchExpressions | default list) (dict "key" "node-role.kubernetes.io/connector" "operator" "DoesNotExist")) }}
+{{- /* In this profile, the pod never runs on a connector. */}}
+{{- range $named }}
+{{- $_ = set . "matchExpressions" (list (dict "key" "node-role.kubernetes.io/connector" "operator" "DoesNotExist")) }}
 {{- end }}
 {{- $env = append $env (dict "name" "SELVEDGE_HOST_IP" "valueFrom" (dict "fieldRef" (dict "fieldPath" "status.hostIP"))) }}
 {{- $settings = print $settings " selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}

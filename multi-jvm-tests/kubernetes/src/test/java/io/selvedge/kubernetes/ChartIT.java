@@ -186,7 +186,7 @@ class ChartIT {
           "--kubeconfig=" + cluster.kubeconfig(),
           "--create-namespace",
           "--values=%s/profiles/production.yaml".formatted(CHART),
-          "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel",
+          "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel,cluster.moreAuthorityNodes={cloud5}",
           REQUIRED_VALUES,
           CIDR_VALUES);
       cluster.apply(
@@ -200,6 +200,14 @@ class ChartIT {
           kind: Node
           metadata: { name: cloud2 }
           spec: { podCIDRs: [10.244.1.0/24] }
+          ---
+          apiVersion: v1
+          kind: Node
+          metadata: { name: worker, labels: { node-role.kubernetes.io/cloud-agent: "" } }
+          ---
+          apiVersion: v1
+          kind: Node
+          metadata: { name: unlabeled }
           """);
       var random = new SecureRandom();
       var root = RootKeyDirectory.create(host.resolve("root"), random);
@@ -226,6 +234,22 @@ class ChartIT {
       }
       assertThat(NodeIdentity.load(host.resolve("enrollment")).grant().roles())
           .containsExactly(NodeRole.CLOUD);
+      assertThat(
+              new AuthorityDirectory(host.resolve("authority"))
+                  .registrationStore()
+                  .read()
+                  .approved())
+          .hasToString("{cloud2=authority, worker=cloud-agent}");
+      assertThat(
+              cluster.kubectl(
+                  "get",
+                  "daemonset/cloud",
+                  "--namespace=selvedge",
+                  "-o",
+                  "jsonpath={.spec.template.spec.affinity}"))
+          .as("no label brings the operator's token to another host")
+          .contains("cloud2", "cloud5", "DoesNotExist")
+          .doesNotContain("\"Exists\"");
       assertThat(cluster.kubectl("get", "secrets", "--namespace=selvedge", "-o", "name"))
           .doesNotContain("authority");
       assertThat(permissions(cluster, "agent")).isEqualTo(permissions(cluster, "unknown"));

@@ -24,6 +24,7 @@ import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.testkit.SharesFixture;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -338,6 +339,11 @@ class KubernetesStatusIT {
               "selvedge.io/site=b",
               "selvedge.io/site-",
               "selvedge.io/tier=hq",
+              "node-role.kubernetes.io/edge-",
+              "node-role.kubernetes.io/connector=agent",
+              "node-role.kubernetes.io/cloud-agent=",
+              "node-role.kubernetes.io/selvedge-authority=",
+              "node-role.kubernetes.io/selvedge-relay=",
               "a.node-restriction.kubernetes.io/shop=b")) {
         assertThatThrownBy(() ->
                 kubectl("label node/node1 --overwrite %s %s".formatted(label, user).split(" ")))
@@ -345,12 +351,56 @@ class KubernetesStatusIT {
                 "(?s).*(must not change its labels|not allowed to modify labels).*");
       }
     }
+    var cloudCore = "--as=system:serviceaccount:kubeedge:cloudcore";
+    assertThatThrownBy(
+            () -> kubectl("annotate", "node/node1", "fabedge.io/subnets=10.244.64.0/18", cloudCore))
+        .hasMessageContaining("must not change fabedge.io annotations");
+    assertThatThrownBy(() ->
+            kubectl(
+                "patch",
+                "node/node1",
+                "--subresource=status",
+                "--type=merge",
+                cloudCore,
+                "--patch",
+                "metadata: { labels: { node-role.kubernetes.io/edge: null } }"))
+        .hasMessageContaining("must not change its labels");
+    kubectl(
+        "run",
+        "till",
+        "--image=till",
+        "--namespace=selvedge",
+        "--overrides={\"spec\":{\"serviceAccountName\":\"agent\"}}");
+    var patchPod =
+        "patch pod/till --namespace=selvedge --subresource=status --type=merge %s --patch=%s";
+    kubectl(patchPod.formatted(cloudCore, "{\"status\":{\"message\":\"a\"}}").split(" "));
+    assertThatThrownBy(() ->
+            kubectl(
+                patchPod
+                    .formatted(cloudCore, "{\"metadata\":{\"labels\":{\"app\":\"db\"}}}")
+                    .split(" ")))
+        .hasMessageContaining("must not change the labels of its pods");
+    kubectl("delete", "pod/till", "--namespace=selvedge");
+    register(cloudCore, "edge: '', node-role.kubernetes.io/agent: '', selvedge.io/site: a", "");
+    assertThatThrownBy(() -> register(cloudCore, "cloud-agent: ''", ""))
+        .hasMessageContaining("must not change its labels");
+    assertThatThrownBy(() -> register(cloudCore, "edge: ''", "podCIDR: 10.244.64.0/18"))
+        .hasMessageContaining("must not choose its pod CIDRs");
     kubectl("delete", "clusterrolebinding", "edges");
     patch("community/line-1", "spec: { splitBy: selvedge.io/site }");
     await()
         .untilAsserted(() ->
             assertThat(kubectl("get", "community/line-1", "-o", "json"))
                 .doesNotContain("LabelsProtected"));
+  }
+
+  private void register(String user, String role, String spec) throws IOException {
+    var manifest = state.resolve("new-node.yaml");
+    Files.writeString(
+        manifest,
+        "{ apiVersion: v1, kind: Node, metadata: { name: new, labels: { node-role.kubernetes.io/%s } }, spec: { %s } }"
+            .formatted(role, spec));
+    kubectl("create", "--dry-run=server", "--filename", manifest.toString(), user);
   }
 
   private static void patch(String object, String patch) throws IOException {

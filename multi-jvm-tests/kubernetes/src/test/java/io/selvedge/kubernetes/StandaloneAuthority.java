@@ -137,6 +137,14 @@ final class StandaloneAuthority implements AutoCloseable {
     return invitationIssuer;
   }
 
+  EmbeddedAuthority authority() {
+    return authority;
+  }
+
+  String history(String node) {
+    return authority.answer("GET /v1/history?name=" + node);
+  }
+
   TrustedFabricView view() {
     return TrustedFabricView.of(
         storedRecords.values().stream().flatMap(record -> record.decode().stream()).toList(),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ImpostorClient;
 import io.selvedge.join.JoinRejectedException;
@@ -13,6 +14,7 @@ import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitationJoiner;
 import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.pki.IkeKeys;
 import java.io.IOException;
@@ -45,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("kubernetes")
 class TokenEnrollmentIT {
   private static final String AUDIENCE = "selvedge.io/beijing";
-  private static final int INDIVIDUAL_EDGES = 4;
+  private static final int INDIVIDUAL_EDGES = 5;
   private static final int CONCURRENT_EDGES = Integer.getInteger("enrollment.edges", 5);
   private static final String MANIFESTS =
       SampleManifests.fabricOf(INDIVIDUAL_EDGES + CONCURRENT_EDGES);
@@ -170,6 +172,57 @@ class TokenEnrollmentIT {
     assertRejected(tokenOf("node4"), "node4 was revoked");
     issuer.readmit("node4", Instant.now());
     assertThat(join(tokenOf("node4"), "found").name()).isEqualTo("node4");
+  }
+
+  @Test
+  void relabeledEdgeGainsNothingUntilItIsApproved() throws IOException {
+    join(tokenOf("node5"), "honest");
+    kubectl(
+        "label",
+        "node/node5",
+        "node-role.kubernetes.io/edge-",
+        "node-role.kubernetes.io/cloud-agent=");
+    var reason = "the labels of node node5 request the role authority, which is not approved";
+    awaitText(() -> kubectl("get", "node/node5", "-o", "jsonpath={.status.conditions}"), reason);
+    awaitText(
+        () -> cloud.authority().problems().toString(), "'selvedge approve node5 --role authority'");
+    awaitText(() -> cloud.history("node5"), reason);
+
+    assertThat(join(tokenOf("node5"), "rejoined").roles()).containsExactly(NodeRole.EDGE);
+
+    kubectl("delete", "node/node5");
+    awaitDeclared("node5", false);
+    KUBERNETES
+        .get()
+        .apply(
+            """
+            apiVersion: v1
+            kind: Node
+            metadata:
+              name: node5
+              labels: { node-role.kubernetes.io/edge: "", node-role.kubernetes.io/selvedge-relay: "" }
+            spec: { podCIDR: 10.244.5.0/24 }
+            """);
+    awaitText(
+        () -> kubectl("get", "node/node5", "-o", "jsonpath={.status.conditions}"), "role relay");
+    assertThat(cloud.view().nodeGrants()).noneMatch(grant -> grant.name().equals("node5"));
+    assertThat(cloud.invitationIssuer().enrollment().effectiveIntent().nodes())
+        .doesNotContainKey("node5");
+
+    cloud
+        .invitationIssuer()
+        .enrollment()
+        .authority()
+        .registrationStore()
+        .approve("node5", PrivilegeLevel.RELAY);
+    awaitDeclared("node5", true);
+    assertThat(join(tokenOf("node5"), "approved").roles()).contains(NodeRole.RELAY);
+  }
+
+  private static void awaitText(Callable<String> source, String text) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(source.call()).contains(text));
   }
 
   /** The system property {@code enrollment.edges} sets the number of edges. */

@@ -4,7 +4,6 @@ package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.authority.HostCidrsInUse;
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.enrollment.AuthorityDirectory;
@@ -127,8 +126,7 @@ final class EnrollNodeCommand extends CliCommand {
   }
 
   private SortedMap<String, Path> directories(NodeEnrollmentAdmin enrollment) throws IOException {
-    var registered =
-        new NodeKeyRegistrationStore(new AuthorityDirectory(authority).registrations());
+    var registered = new AuthorityDirectory(authority).registrationStore();
     var selected =
         names.isEmpty()
             ? enrollment.intent().nodes().keySet().stream()

@@ -36,6 +36,7 @@ import picocli.CommandLine.Parameters;
     name = "invite",
     description = {
       "Create one-time invitations that let hosts join the fabric, and wait for the hosts to join.",
+      "An invitation also approves the role that the node has at that time.",
       "The cloud node serves the join requests, so the invitations remain valid if you stop the"
           + " command."
     },

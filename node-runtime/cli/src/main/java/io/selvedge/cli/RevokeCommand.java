@@ -3,7 +3,6 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.publication.OfflineRevocationSigner;
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.cli.kube.AtomicPrivateFileWriter;
 import io.selvedge.cli.node.LocalRevokeCommand;
 import io.selvedge.cli.node.NodeSocketClient;
@@ -132,8 +131,7 @@ final class RevokeCommand extends CliCommand {
   private int prepare(
       Path file, NodeEnrollmentAdmin enrollment, List<SignedRecord> records, String name)
       throws IOException {
-    var keys =
-        new NodeKeyRegistrationStore(enrollment.authority().registrations()).of(name).validKeys();
+    var keys = enrollment.authority().registrationStore().of(name).validKeys();
     var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
     if (revocation == null) {
       throw CommandException.notFound(

@@ -30,6 +30,7 @@ public final class Selvedge {
   private static final List<String> COMMAND_NAMES =
       List.of(
           "apply",
+          "approve",
           "authority",
           "clean-nodes",
           "cluster",
@@ -173,6 +174,7 @@ public final class Selvedge {
   private static Object createCommand(String name) {
     return switch (name) {
       case "apply" -> new AbstractManifestChangeCommand.Apply();
+      case "approve" -> new ApproveCommand();
       case "authority" -> new AuthorityCommand();
       case "clean-nodes" -> new CleanNodesCommand();
       case "cluster" -> new ClusterSetCommand();

@@ -146,6 +146,21 @@ class InviteCommandTest {
   }
 
   @Test
+  void approvesRoleOfNode() throws IOException {
+    var registrations = new NodeKeyRegistrationStore(temp.resolve("authority/registrations"));
+    assertThat(registrations.read().approved()).hasToString("{cloud1=authority}");
+
+    var approve = "approve edge1 --role cloud-agent --config %s/node.conf";
+    assertThat(run(ExitCode.DONE, approve + " --dry-run")).contains("would approve");
+    assertThat(registrations.read().approved()).doesNotContainKey("edge1");
+    assertThat(run(ExitCode.DONE, approve))
+        .contains("approved the role cloud-agent for node edge1");
+    assertThat(registrations.read().approved().get("edge1")).hasToString("cloud-agent");
+    assertThat(run(ExitCode.USAGE, approve.replace("edge1", "../edge1")))
+        .contains("is not a node name");
+  }
+
+  @Test
   void invitationEnclosesIpv6AddressInBrackets() throws Exception {
     var output = new StringWriter();
     int port = listener.port();

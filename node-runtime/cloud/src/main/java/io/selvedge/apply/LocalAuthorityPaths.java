@@ -8,6 +8,8 @@ import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.dryrun.FabricSnapshot;
+import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostnameResolver;
@@ -69,6 +71,16 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
     return new EffectiveIntentBuilder(directories.lastGood(), caching(HostnameResolver.system()));
   }
 
+  /** Assembles objects as the authority would, including its check of the nodes' roles. */
+  IntentLoadResult preview(
+      EffectiveIntentBuilder effective, String source, IntentSourceReadResult declared) {
+    return effective.preview(
+        source,
+        declared instanceof IntentSourceReadResult.Snapshot whole
+            ? registered().approvals().check(whole, effective.lastGood(), (_, _) -> {})
+            : declared);
+  }
+
   /**
    * Returns a resolver that resolves each host name only once, so that a changed DNS answer does
    * not appear as part of a manifest change.
@@ -90,7 +102,7 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
     return node.socket();
   }
 
-  NodeKeyRegistrationStore.Snapshot registered() throws IOException {
+  NodeKeyRegistrationStore.Snapshot registered() {
     return new NodeKeyRegistrationStore(directories.registrations()).read();
   }
 

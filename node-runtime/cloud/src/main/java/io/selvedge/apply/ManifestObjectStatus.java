@@ -61,7 +61,7 @@ public record ManifestObjectStatus(
     if (!(manifests.declared() instanceof IntentSourceReadResult.Snapshot whole)) {
       return List.of();
     }
-    var result = location.effectiveIntent().preview(manifests.name(), whole);
+    var result = location.preview(location.effectiveIntent(), manifests.name(), whole);
     var good =
         result instanceof IntentLoadResult.Loaded(_, _, var inEffect)
             ? inEffect

@@ -111,8 +111,8 @@ public record ProposedManifestChange(
         location,
         DirectorySnapshot.Complete.EMPTY,
         change,
-        effective.preview(name, before),
-        effective.preview(name, after));
+        location.preview(effective, name, before),
+        location.preview(effective, name, after));
   }
 
   /** Returns the objects without the one that is given as {@code KIND/NAME}. */
@@ -151,8 +151,8 @@ public record ProposedManifestChange(
         location,
         before,
         change,
-        effective.preview(manifests.name(), manifests.declared(before)),
-        effective.preview(manifests.name(), manifests.declared(change.preview(before))));
+        location.preview(effective, manifests.name(), manifests.declared(before)),
+        location.preview(effective, manifests.name(), manifests.declared(change.preview(before))));
   }
 
   /** Returns whether a node with this name exists before or after the change. */

@@ -115,12 +115,27 @@ record HealthMonitor(
       var nothing = new SiteCommand.Observe(Status.ONLINE, List.of(), false, now);
       entities.send(new CommandEnvelope(site, nothing)).toCompletableFuture().join();
     }
-    var since = new HashMap<String, Instant>();
-    recorded.values().forEach(since::putAll);
+    var since = offlineSince(status, recorded);
     since.keySet().removeIf(desired::isExpectedOffline);
     revoker.accept(since, evaluated.health());
     var shortest = changes.isEmpty() ? MIN_INTERVAL : PROJECTION_DELAY;
     return Duration.ofMillis(Math.clamp(pause, shortest.toMillis(), MAX_INTERVAL.toMillis()));
+  }
+
+  /**
+   * Returns the start of each recorded outage. A node that has never reported has no outages, but
+   * may have been stolen in transit, so it counts as offline from the beginning.
+   */
+  static Map<String, Instant> offlineSince(
+      FabricStatus status, Map<String, Map<String, Instant>> recorded) {
+    var since = new HashMap<String, Instant>();
+    for (var node : status.nodes()) {
+      if (node.health() == null) {
+        since.put(node.name(), Instant.EPOCH);
+      }
+    }
+    recorded.values().forEach(since::putAll);
+    return since;
   }
 
   /** Returns the commands that record which edges are offline. An edge must have connected once. */

@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -98,6 +99,7 @@ final class IntentController implements AutoCloseable {
   private volatile NodeKeyRegistrationStore.@Nullable Snapshot keys;
   private volatile Map<String, Problem> nodeProblems = Map.of();
   private SortedSet<Problem> unfulfilled = new TreeSet<>();
+  private Set<String> journaledRejections = Set.of();
   private List<ManifestError> clusterSetErrors = List.of();
   private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
 
@@ -359,14 +361,17 @@ final class IntentController implements AutoCloseable {
           ExecutionException,
           TimeoutException,
           IOException {
+    var registered = keys;
+    if (registered == null) {
+      return;
+    }
     lossCheck.loadSettings();
-    var problems = loader.load();
+    var problems = loader.load(registered.approvals());
     if (status != null) {
       problems.addAll(status.lastError().stream().map(Problem::error).toList());
     }
     var desired = loader.intent();
-    var registered = keys;
-    if (desired == null || registered == null) {
+    if (desired == null) {
       reportProgress(problems);
       return;
     }
@@ -394,13 +399,19 @@ final class IntentController implements AutoCloseable {
     var state =
         new IntentReconciler.DesiredState(
             planned,
-            registered.byNode(),
+            registered.approvedKeys(desired),
             registered.revoked(),
             // The routes matter only until the fabric CIDR has been chosen.
             lossCheck.fabricCidr() == null
                 ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
                 : new TreeSet<>());
     unfulfilled = reconciler.reconcile(state);
+    for (var rejected : loader.rejectedRoles().entrySet()) {
+      if (!journaledRejections.contains(rejected.getValue())) {
+        reconciler.journalRejectedRole(rejected.getKey(), rejected.getValue());
+      }
+    }
+    journaledRejections = Set.copyOf(loader.rejectedRoles().values());
     for (var node : waiting) {
       unfulfilled.add(
           Problem.error(
@@ -506,15 +517,26 @@ final class IntentController implements AutoCloseable {
 
   /** Describes a node that has not joined, and whose agent pod needs no invitation from a user. */
   private Problem awaitingAgent(String node) {
+    var unapproved = unapprovedRole(node);
     var problem =
-        loader.unknownNodes().contains(node)
-            ? Problem.warning("node %s is offline".formatted(node), "it joins when it returns")
-            : Problem.error(
-                "node %s has not joined yet".formatted(node),
-                "if this persists, see its pod: kubectl -n selvedge get pods --field-selector"
-                    + " spec.nodeName="
-                    + node);
+        unapproved != null
+            ? unapproved
+            : loader.unknownNodes().contains(node)
+                ? Problem.warning("node %s is offline".formatted(node), "it joins when it returns")
+                : Problem.error(
+                    "node %s has not joined yet".formatted(node),
+                    "if this persists, see its pod: kubectl -n selvedge get pods --field-selector"
+                        + " spec.nodeName="
+                        + node);
     return problem.withCode(NodeEntity.NOT_JOINED).aboutNode(node);
+  }
+
+  private @Nullable Problem unapprovedRole(String node) {
+    var desired = intent();
+    var registered = keys;
+    return desired == null || registered == null
+        ? null
+        : registered.approvals().joinProblem(node, desired);
   }
 
   List<Problem> problems() {

@@ -4,6 +4,7 @@ package io.selvedge.authority;
 
 import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
 import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.ImmutableFabricFieldCheck;
 import io.selvedge.intent.IntentLoadResult;
@@ -12,7 +13,9 @@ import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestErrorSummary;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.ReservedCidrs;
+import io.selvedge.intent.RoleApprovals;
 import io.selvedge.intent.UnreachableNodeIndex;
 import io.selvedge.intent.directory.DirectoryIntentSource;
 import io.selvedge.intent.kubernetes.KubernetesIntentSource;
@@ -26,8 +29,10 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.status.StaleDesiredStateReasons;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +50,12 @@ final class IntentLoader implements AutoCloseable {
   private final EffectiveIntentBuilder effectiveIntent;
   private final IntentSource source;
   private final String sourceName;
+  private final NodeKeyRegistrationStore registrations;
+  private RoleApprovals approvals = new RoleApprovals(Map.of(), _ -> true);
+
+  /** The reason why the role of a Node was last rejected, by node name. */
+  private final Map<String, String> rejectedRoles = new TreeMap<>();
+
   private final UnreachableNodeIndex unknownNodeIndex = new UnreachableNodeIndex();
   private volatile @Nullable IntentSourceReadResult declared;
 
@@ -83,6 +94,7 @@ final class IntentLoader implements AutoCloseable {
     this.lossCheck = lossCheck;
     this.clusterSet = clusterSet;
     this.onLoaded = onLoaded;
+    this.registrations = new NodeKeyRegistrationStore(directories.registrations());
     this.effectiveIntent =
         new EffectiveIntentBuilder(directories.lastGood(), HostnameResolver.system());
     var kubernetes = directories.cluster();
@@ -126,7 +138,8 @@ final class IntentLoader implements AutoCloseable {
    * Loads the latest declared objects into the intent, and returns messages for the parts that were
    * rejected.
    */
-  SortedSet<Problem> load() throws IOException {
+  SortedSet<Problem> load(RoleApprovals current) throws IOException {
+    approvals = current;
     var problems = loadDeclared();
     effectiveIntent.damageReport().ifPresent(report -> problems.add(Problem.error(report)));
     return problems;
@@ -163,7 +176,11 @@ final class IntentLoader implements AutoCloseable {
             immutableFields.check(whole),
             clusterSet.view(),
             current == null ? ClusterSetIntent.NONE : current.clusterSet());
+    var before = effectiveIntent.lastGood();
+    rejectedRoles.clear();
+    checked = approvals.check(checked, before, rejectedRoles::put);
     var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
+    withdrawApprovals(before);
     if (reading instanceof IntentLoadResult.Loaded) {
       acceptedSnapshot = whole;
       onLoaded.run();
@@ -171,6 +188,20 @@ final class IntentLoader implements AutoCloseable {
     unprocessed.compareAndSet(whole, null);
     lastReading = new LoadedSnapshot(whole, reading);
     return reading;
+  }
+
+  /** Lowers the approval of each Node that was demoted or deleted, so that it cannot undo that. */
+  private void withdrawApprovals(LastGoodManifestObjects before) throws IOException {
+    for (var node : approvals.levels().keySet()) {
+      var now = PrivilegeLevel.of(node, effectiveIntent.lastGood());
+      if (PrivilegeLevel.of(node, before).exceeds(now) && approvals.levelOf(node).exceeds(now)) {
+        registrations.approve(node, now);
+      }
+    }
+  }
+
+  Map<String, String> rejectedRoles() {
+    return rejectedRoles;
   }
 
   private void accept(IntentLoadResult.Loaded loaded) {

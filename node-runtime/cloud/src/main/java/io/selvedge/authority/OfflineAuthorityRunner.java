@@ -14,6 +14,8 @@ import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
@@ -98,6 +100,16 @@ public final class OfflineAuthorityRunner {
       case IntentLoadResult.Rejected(var errors) -> new Result.Rejected(errors);
       case IntentLoadResult.Unreadable(var reason) -> new Result.Unreadable(reason);
       case IntentLoadResult.Loaded(var intent, _, var good) -> {
+        var declared =
+            new IntentSourceReadResult.Snapshot(List.copyOf(good.objects().values()), List.of());
+        var unapproved =
+            registrations
+                .approvals()
+                .check(declared, LastGoodManifestObjects.EMPTY, (_, _) -> {})
+                .rejections();
+        if (!unapproved.isEmpty()) {
+          yield new Result.Rejected(List.of(unapproved.getFirst().error()));
+        }
         var result =
             run(
                 directories,

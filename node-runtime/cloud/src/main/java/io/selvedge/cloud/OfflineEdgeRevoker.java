@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cloud;
 
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.model.Payload.NodeGrant;
@@ -178,7 +177,7 @@ final class OfflineEdgeRevoker {
   }
 
   private void revoke(List<Outage> outages, Duration limit) throws IOException {
-    var registrations = new NodeKeyRegistrationStore(enrollment.authority().registrations());
+    var registrations = enrollment.authority().registrationStore();
     int revoked = 0;
     for (var outage : outages) {
       if (outage.secondsLeft() > 0 || revoked == MAX_EDGES) {

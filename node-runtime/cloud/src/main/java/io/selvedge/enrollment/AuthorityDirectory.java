@@ -14,6 +14,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
@@ -55,7 +56,7 @@ public record AuthorityDirectory(Path path) {
   private static final String CA_CERTIFICATE = AuthorityDirectories.CA_CERTIFICATE;
   private static final String ROOT_PUBLIC_KEY = "root.pub";
   private static final String ID_FILE = "id";
-  private static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][a-z0-9.-]*");
+  public static final Pattern NODE_NAME = Pattern.compile("[a-z0-9][a-z0-9.-]*");
 
   /** The subject alternative name type for an IP address (RFC 5280, section 4.2.1.6). */
   private static final Integer SAN_IP_ADDRESS = 7;
@@ -101,7 +102,7 @@ public record AuthorityDirectory(Path path) {
   /**
    * Restores the missing files of a lost directory, so that the authority can enroll nodes again.
    * The trust bundle and the node registrations are recovered from the records that nodes store.
-   * Existing files are not changed.
+   * Existing files are not changed, except that each node is approved for the role in its grant.
    *
    * @return a warning if the CA was lost and a new one had to be created
    */
@@ -127,6 +128,9 @@ public record AuthorityDirectory(Path path) {
         var revokedKeys = revoked.getOrDefault(name, new TreeSet<>());
         registrations.put(name, new RegisteredNode(registered.get(name), revokedKeys));
       }
+    }
+    for (var grant : rebuilder.view().nodeGrants().toList()) {
+      registrations.approve(grant.name(), PrivilegeLevel.of(grant.roles()));
     }
     if (Files.exists(path.resolve(CA_KEY))) {
       return List.of();
@@ -157,6 +161,10 @@ public record AuthorityDirectory(Path path) {
   /** Returns the directory in which the public keys of nodes are registered. */
   public Path registrations() {
     return path.resolve("registrations");
+  }
+
+  public NodeKeyRegistrationStore registrationStore() {
+    return new NodeKeyRegistrationStore(registrations());
   }
 
   /**

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.Bytes;
@@ -59,7 +58,7 @@ public record InvitationIssuer(
     }
     var authority = enrollment.authority();
     enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
-    if (new NodeKeyRegistrationStore(authority.registrations()).of(node).validKeys() != null) {
+    if (authority.registrationStore().of(node).validKeys() != null) {
       throw new IOException(
           authority.invitations().of(node).filter(it -> it.isPending(now)).isPresent()
               ? ("%s has already used its invitation, but has not confirmed that it finished"
@@ -70,9 +69,13 @@ public record InvitationIssuer(
     }
   }
 
-  /** Invites a node that has no valid keys. Replaces any previous invitation for the node. */
+  /**
+   * Invites a node that has no valid keys, and approves its role. Replaces any previous invitation
+   * for the node.
+   */
   public NodeInvitation invite(String node, Duration validity, Instant now) throws IOException {
     requireInvitable(node, validity, now);
+    enrollment.approveDeclaredRole(enrollment.effectiveIntent(), node);
     var authority = enrollment.authority();
     var random = new byte[SECRET_BYTES];
     new SecureRandom().nextBytes(random);
@@ -115,7 +118,7 @@ public record InvitationIssuer(
 
   private boolean needsInvitation(String node, Instant now) throws IOException {
     var authority = enrollment.authority();
-    var registered = new NodeKeyRegistrationStore(authority.registrations()).of(node);
+    var registered = authority.registrationStore().of(node);
     return registered.validKeys() == null
         && TokenReusePolicy.read(authority, node).admits(registered.revoked())
         && authority.invitations().of(node).filter(it -> it.isPending(now)).isEmpty();
@@ -136,7 +139,7 @@ public record InvitationIssuer(
     var authority = enrollment.authority();
     enrollment.requireDeclared(enrollment.effectiveIntent(), Set.of(node));
     try (var _ = authority.lock()) {
-      var revoked = new NodeKeyRegistrationStore(authority.registrations()).of(node).revoked();
+      var revoked = authority.registrationStore().of(node).revoked();
       new TokenReusePolicy(now.truncatedTo(ChronoUnit.SECONDS), revoked).write(authority, node);
     }
   }

@@ -160,7 +160,8 @@ public final class JoinHttpsServer implements AutoCloseable {
       return switch (exchange.getRequestURI().getPath()) {
         case JoinClient.JOIN -> new Reply(OK, registrar.admit(request).text());
         case JoinClient.BY_TOKEN ->
-            new Reply(OK, registrar.admit(request, tokens.verify(request)).text());
+            new Reply(
+                OK, registrar.admit(request, tokens.verify(request, registrar.enrollment)).text());
         case JoinClient.JOINED -> {
           registrar.confirmJoined(request);
           yield new Reply(OK, "");

@@ -4,7 +4,6 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.join.JoinResponse;
@@ -31,7 +30,7 @@ public final class JoinRequestHandler {
    */
   private static final Duration TOKEN_RETRY_WINDOW = Duration.ofHours(1);
 
-  private final NodeEnrollmentAdmin enrollment;
+  final NodeEnrollmentAdmin enrollment;
   private final InvitationStore invitations;
   private final InstantSource clock;
 
@@ -49,11 +48,13 @@ public final class JoinRequestHandler {
    */
   JoinResponse admit(JoinRequest request) throws IOException {
     invitation(request);
-    if (!enrollment.effectiveIntent().nodes().containsKey(request.node())) {
+    var intent = enrollment.effectiveIntent();
+    if (!intent.nodes().containsKey(request.node())) {
       throw new JoinRejectedException(
           "node %s is no longer declared; declare it again, and repeat this command"
               .formatted(request.node()));
     }
+    enrollment.requireApprovedRole(intent, request.node());
     var keys = keys(request);
     enrollment.awaitPendingRevocation(request.node());
     return grant(request, keys);
@@ -78,7 +79,7 @@ public final class JoinRequestHandler {
    * only through a tunnel, so the replacement would disconnect those that have no other connector.
    */
   private void rejectReplacementOfConnector(JoinRequest request) throws IOException {
-    var registrations = new NodeKeyRegistrationStore(enrollment.authority().registrations());
+    var registrations = enrollment.authority().registrationStore();
     var current = registrations.of(request.node()).validKeys();
     if (current != null
         && !current.recordKey().equals(request.recordKey())
@@ -97,7 +98,7 @@ public final class JoinRequestHandler {
   private @Nullable RecordPublicKey consumeToken(
       JoinRequest request, BoundServiceAccountToken token) throws IOException {
     var authority = enrollment.authority();
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var node = token.node();
     var key = request.recordKey();
     var now = clock.instant();
@@ -223,7 +224,7 @@ public final class JoinRequestHandler {
   /** Registers the keys. If two hosts use the same invitation concurrently, the first one wins. */
   private void register(JoinRequest request, NodeKeys keys) throws IOException {
     var authority = enrollment.authority();
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var node = request.node();
     try (var _ = authority.lock()) {
       invitations.put(invitation(request).usedBy(keys.recordKey(), clock.instant()));

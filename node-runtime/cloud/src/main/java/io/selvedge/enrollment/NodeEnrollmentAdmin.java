@@ -4,9 +4,9 @@ package io.selvedge.enrollment;
 
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.publication.OfflineRevocationSigner;
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.intent.IntentLoadResult;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Payload.Community;
@@ -28,6 +28,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -125,9 +126,13 @@ public record NodeEnrollmentAdmin(
    *     may exist yet
    */
   public EnrollmentResult enroll(SortedMap<String, Path> directories) throws IOException {
-    requireDeclared(intent(), directories.keySet());
+    var intent = intent();
+    requireDeclared(intent, directories.keySet());
     for (var node : directories.keySet()) {
       awaitPendingRevocation(node);
+      if (authority.registrationStore().of(node).validKeys() == null) {
+        approveDeclaredRole(intent, node);
+      }
     }
     try (var _ = authority.lock()) {
       var nodes = new ArrayList<StagedEnrollmentDirectory>();
@@ -153,6 +158,24 @@ public record NodeEnrollmentAdmin(
           ("%s does not declare node %s (declared nodes: %s); correct the"
                   + " name, or add the node to the manifests")
               .formatted(manifests, String.join(", ", unknown), String.join(", ", declared)));
+    }
+  }
+
+  /** Approves the role of a declared node that is about to get new keys. */
+  void approveDeclaredRole(Intent intent, String node) throws IOException {
+    var roles = Objects.requireNonNull(intent.nodes().get(node)).roles();
+    authority.registrationStore().approve(node, PrivilegeLevel.of(roles));
+  }
+
+  /** Fails if a host may not join in the role of a declared node. The host will try again. */
+  void requireApprovedRole(Intent intent, String node) throws IOException {
+    if (PrivilegeLevel.of(Objects.requireNonNull(intent.nodes().get(node)).roles())
+        != PrivilegeLevel.EDGE) {
+      var problem = authority.registrationStore().read().approvals().joinProblem(node, intent);
+      if (problem != null) {
+        throw new IOException(problem.toString());
+      }
+      approveDeclaredRole(intent, node);
     }
   }
 
@@ -261,7 +284,7 @@ public record NodeEnrollmentAdmin(
    * @return the names of the nodes that were still registered
    */
   public List<String> adoptRevocations(TrustedFabricView view) throws IOException {
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var adopted = new ArrayList<String>();
     for (var record : view.stored(new ReplicationScope.Fabric())) {
       if (OfflineRevocationSigner.matches(record.header())
@@ -284,7 +307,7 @@ public record NodeEnrollmentAdmin(
   private @Nullable NodeKeys revokeRegistration(String node) throws IOException {
     TokenReusePolicy.DENY_ALL.write(authority, node);
     authority.invitations().delete(node);
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var revoked = registrations.of(node).withKeysRevoked();
     if (revoked.keys() != null) {
       registrations.put(node, revoked);
@@ -294,7 +317,7 @@ public record NodeEnrollmentAdmin(
 
   /** Waits until the authority has journaled the revocation of a node's keys, if one is pending. */
   void awaitPendingRevocation(String node) throws IOException {
-    var registered = new NodeKeyRegistrationStore(authority.registrations()).of(node);
+    var registered = authority.registrationStore().of(node);
     var keys = registered.keys();
     if (keys != null && registered.isRevocationPending()) {
       awaitRevoked(node, keys.recordKey());
@@ -312,7 +335,7 @@ public record NodeEnrollmentAdmin(
   }
 
   private void clearKeys(String node, RecordPublicKey key) throws IOException {
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     try (var _ = authority.lock()) {
       var now = registrations.of(node);
       if (now.keys() != null && now.keys().recordKey().equals(key)) {

@@ -49,7 +49,7 @@ public record NodeInventory(
       NodeEnrollmentAdmin enrollment, Collection<SignedRecord> records, Instant now)
       throws IOException {
     var authority = enrollment.authority();
-    var registered = new NodeKeyRegistrationStore(authority.registrations()).read();
+    var registered = authority.registrationStore().read();
     var invited = new TreeSet<String>();
     authority
         .invitations()

@@ -54,7 +54,7 @@ public record ReinstalledNodeReadmission(AuthorityDirectory authority) {
     var lines = text.lines().toList();
     boolean isKnown = lines.size() >= 2 && lines.getFirst().equals(installation);
     var since = isKnown ? parse(lines.get(1), now) : now;
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var unconfirmed =
         new TreeSet<>(
             isKnown ? lines.subList(2, lines.size()) : registrations.read().byNode().keySet());

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether a host may join with a Kubernetes service account token. The token must be bound
  * to the Node that the host joins as. That Node must still exist with the same UID, be part of the
- * desired state, and not run the authority.
+ * desired state, have an approved role, and not run the authority.
  *
  * @param intentSupplier supplies the desired state in effect, or null if there is none yet
  */
@@ -34,7 +34,8 @@ public record ServiceAccountJoinValidator(
           _ -> null,
           () -> null);
 
-  BoundServiceAccountToken verify(JoinRequest request) throws IOException {
+  BoundServiceAccountToken verify(JoinRequest request, NodeEnrollmentAdmin enrollment)
+      throws IOException {
     var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
     if (!token.node().equals(request.node())) {
       throw new JoinRejectedException(
@@ -49,7 +50,7 @@ public record ServiceAccountJoinValidator(
     }
     var intent = intentSupplier.get();
     var node = intent == null ? null : intent.nodes().get(token.node());
-    if (node == null) {
+    if (intent == null || node == null) {
       throw new IOException(
           "the authority has not accepted Node %s; check 'kubectl describe node %1$s' and try again"
               .formatted(token.node()));
@@ -61,6 +62,7 @@ public record ServiceAccountJoinValidator(
                   + " invitation; add the label %s, or run 'selvedge invite %1$s'")
               .formatted(node.name(), NodeManifestParser.EDGE));
     }
+    enrollment.requireApprovedRole(intent, node.name());
     return token;
   }
 }

@@ -5,7 +5,6 @@ package io.selvedge.enrollment;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.authority.files.AuthorityDirectories;
-import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
@@ -25,7 +24,7 @@ record StagedEnrollmentDirectory(String name, EnrollmentDirectoryBuilder directo
   static StagedEnrollmentDirectory start(
       String name, Path target, AuthorityDirectory authority, SecureRandom random)
       throws IOException {
-    var registrations = new NodeKeyRegistrationStore(authority.registrations());
+    var registrations = authority.registrationStore();
     var validKeys = registrations.of(name).validKeys();
     if (validKeys != null && !EnrollmentDirectoryBuilder.hasKeys(target)) {
       throw alreadyRegistered(name);

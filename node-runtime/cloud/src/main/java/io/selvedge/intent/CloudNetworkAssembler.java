@@ -56,20 +56,6 @@ final class CloudNetworkAssembler {
             .collect(Collectors.groupingBy(each -> each, Collectors.counting()));
   }
 
-  /**
-   * Returns a node's effective roles. If the cloud uses Flannel or Calico, an ordinary cloud node
-   * gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every
-   * node of such a cloud, and not all of them should host the authority.
-   */
-  SortedSet<NodeRole> roles(OfNode node) {
-    var roles = node.node().roles();
-    return fabric.cni() != Cni.SELVEDGE
-            && roles.equals(Set.of(NodeRole.CLOUD))
-            && !node.cniMetadata().authority()
-        ? new TreeSet<>(Set.of(NodeRole.AGENT))
-        : roles;
-  }
-
   SortedSet<Cidr> podCidrs(OfNode node) {
     return ValueWithLocation.values(node.podCidrsUnder(fabric.cni()));
   }

@@ -111,6 +111,19 @@ public sealed interface DeclaredManifestObject {
               .toList();
     }
 
+    /**
+     * Returns the node's roles under the given CNI. With Flannel or Calico, an ordinary cloud node
+     * gets only the agent role, unless it is labeled to run the authority. Selvedge runs on every
+     * node of such a cloud, and not all of them should host the authority.
+     */
+    Set<NodeRole> rolesUnder(Cni cni) {
+      return cni != Cni.SELVEDGE
+              && node.roles().equals(Set.of(NodeRole.CLOUD))
+              && !cniMetadata.authority()
+          ? Set.of(NodeRole.AGENT)
+          : node.roles();
+    }
+
     boolean isEdge() {
       return node.roles().contains(NodeRole.EDGE);
     }

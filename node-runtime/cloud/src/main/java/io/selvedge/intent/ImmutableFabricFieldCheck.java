@@ -23,7 +23,8 @@ public record ImmutableFabricFieldCheck(String cluster, @Nullable Cidr fabricCid
    * settings.
    */
   public IntentSourceReadResult.Snapshot check(IntentSourceReadResult.Snapshot declared) {
-    return declared.checkFabrics(fabric -> Stream.ofNullable(fault(fabric)).toList());
+    return declared.check(
+        IntentObjectKind.FABRIC, (OfFabric fabric) -> Stream.ofNullable(fault(fabric)).toList());
   }
 
   /**

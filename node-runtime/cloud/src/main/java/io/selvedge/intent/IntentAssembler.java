@@ -410,7 +410,7 @@ public final class IntentAssembler {
         fabric.connectors().stream()
             .filter(each -> each.node().value().equals(node.name()))
             .findFirst();
-    var roles = new TreeSet<>(cloud.roles(declared));
+    var roles = new TreeSet<>(declared.rolesUnder(fabric.cni()));
     if (connector.filter(Connector::drain).isPresent()) {
       roles.add(NodeRole.DRAINING);
     }

@@ -51,21 +51,31 @@ public sealed interface IntentSourceReadResult {
               .filter(each -> each.title().startsWith(prefix));
     }
 
-    /** Returns the snapshot with each Fabric rejected for which the check returns errors. */
-    public Snapshot checkFabrics(
-        Function<DeclaredManifestObject.OfFabric, List<ManifestError>> check) {
+    /**
+     * Returns the snapshot with each object of a kind rejected for which the check returns errors.
+     *
+     * @param <T> the class of the declarations of that kind
+     */
+    @SuppressWarnings("unchecked") // Each kind has one class.
+    public <T extends DeclaredManifestObject> Snapshot check(
+        IntentObjectKind kind, Function<T, List<ManifestError>> check) {
       var invalid = new ArrayList<DeclaredManifestObject>();
       var all = new ArrayList<>(rejections);
-      for (var fabric : ofKinds(List.of(IntentObjectKind.FABRIC))) {
-        for (var error : check.apply((DeclaredManifestObject.OfFabric) fabric)) {
-          invalid.add(fabric);
-          all.add(new Rejection(fabric.key(), error));
+      for (var object : ofKinds(List.of(kind))) {
+        for (var error : check.apply((T) object)) {
+          invalid.add(object);
+          all.add(new Rejection(object.key(), error, RestrictionsFromInvalidManifest.of(object)));
         }
       }
-      return invalid.isEmpty()
-          ? this
-          : new Snapshot(
-              declarations.stream().filter(each -> !invalid.contains(each)).toList(), all);
+      if (declarations instanceof SortedManifestObjectList indexed) {
+        var rest = indexed;
+        for (var object : invalid) {
+          rest = rest.without(object.title());
+        }
+        return new Snapshot(rest, all);
+      }
+      return new Snapshot(
+          declarations.stream().filter(each -> !invalid.contains(each)).toList(), all);
     }
 
     /** Joins the declarations and rejections of several files or objects, in order. */

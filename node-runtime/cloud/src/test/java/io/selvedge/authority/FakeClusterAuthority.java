@@ -147,11 +147,15 @@ final class FakeClusterAuthority {
                   moreYaml.isEmpty()
                       ? new IntentSourceReadResult.Snapshot(List.of(), List.of())
                       : ManifestReader.read("more.yaml", moreYaml)));
-      var loaded =
-          (IntentLoadResult.Loaded)
-              manifests.update("test", RemoteClusterOverlapCheck.check(snapshot, view(), declared));
-      declared = loaded.intent().clusterSet();
       var keys = registrations.read();
+      var checked =
+          keys.approvals()
+              .check(
+                  RemoteClusterOverlapCheck.check(snapshot, view(), declared),
+                  manifests.lastGood(),
+                  (_, _) -> {});
+      var loaded = (IntentLoadResult.Loaded) manifests.update("test", checked);
+      declared = loaded.intent().clusterSet();
       reconciler.recoverRecords(signedBy(authority.key()));
       var plan =
           controller.plan(
@@ -164,7 +168,10 @@ final class FakeClusterAuthority {
       reconciler
           .reconcile(
               new IntentReconciler.DesiredState(
-                  plan.intent(), keys.byNode(), keys.revoked(), new TreeSet<>()))
+                  plan.intent(),
+                  keys.approvedKeys(loaded.intent()),
+                  keys.revoked(),
+                  new TreeSet<>()))
           .forEach(problem -> problems.add(problem.toString()));
       receive(reconciler.published());
     } while (controller.isOutdated());

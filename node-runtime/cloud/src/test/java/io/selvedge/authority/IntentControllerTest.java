@@ -20,11 +20,13 @@ import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.RecordSigningKeyFile;
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.imports.DerivedClusterIpService;
 import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
@@ -35,6 +37,8 @@ import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
@@ -146,6 +150,85 @@ class IntentControllerTest {
                   newRecords(reconciler, before).stream()
                       .anyMatch(IntentControllerTest::isRevocation));
         });
+  }
+
+  @Test
+  void grantsAMorePrivilegedRoleOnlyWhileItIsApproved() throws Exception {
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
+    var status = new AtomicReference<>(IntentController.Progress.NONE);
+    TestBody staysAnEdge =
+        reconciler -> {
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() ->
+                  status.get().manifestHash() != null
+                      && status
+                          .get()
+                          .problems()
+                          .toString()
+                          .contains("'selvedge approve edge8 --role connector'"));
+          assertThat(rolesOfEdge8(reconciler)).containsExactly(NodeRole.EDGE);
+        };
+    declareEdge8("edge: ''");
+    KeyFixtures.register(directories.registrations(), "edge8");
+    var published = enroll(directories);
+
+    declareEdge8("connector: agent");
+    assertThat(OfflineAuthorityRunner.run(directories, journal(directories), new TreeSet<>(), true))
+        .isInstanceOf(OfflineAuthorityRunner.Result.Rejected.class);
+    withController(directories, published, status::set, staysAnEdge);
+    status.set(IntentController.Progress.NONE);
+    withController(
+        directories,
+        published,
+        status::set,
+        restarted -> {
+          staysAnEdge.run(restarted);
+
+          registrations.approve("edge8", PrivilegeLevel.CONNECTOR);
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() -> rolesOfEdge8(restarted).contains(NodeRole.CONNECTOR));
+
+          declareEdge8("edge: ''");
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() -> rolesOfEdge8(restarted).contains(NodeRole.EDGE));
+          assertThat(registrations.read().approved()).doesNotContainKey("edge8");
+        });
+  }
+
+  @Test
+  void issuesNoGrantToKeysThatWereRegisteredForALesserRole() throws Exception {
+    declareEdge8("connector: agent");
+    var status = new AtomicReference<>(IntentController.Progress.NONE);
+    withController(
+        directories,
+        enrolled,
+        status::set,
+        reconciler -> {
+          await().atMost(Duration.ofSeconds(20)).until(() -> status.get().manifestHash() != null);
+          KeyFixtures.register(directories.registrations(), "edge8");
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() -> status.get().keys().containsKey("edge8"));
+
+          assertThat(rolesOfEdge8(reconciler)).isEmpty();
+        });
+  }
+
+  private void declareEdge8(String role) throws IOException {
+    AtomicFile.write(
+        directories.intent().resolve("edge8.yaml"),
+        "{ apiVersion: v1, kind: Node, metadata: { name: edge8, labels: { node-role.kubernetes.io/%s } }, spec: { podCIDR: 10.244.8.0/24 } }"
+            .formatted(role));
+  }
+
+  private static List<NodeRole> rolesOfEdge8(IntentReconciler reconciler) throws Exception {
+    return SignedRecordFilters.payloads(reconciler.published(), NodeGrant.class).stream()
+        .filter(grant -> grant.name().equals("edge8"))
+        .flatMap(grant -> grant.roles().stream())
+        .toList();
   }
 
   @Test

@@ -36,6 +36,9 @@ final class KeyFixtures {
         directory.resolve(node + ".properties"),
         "record-key=%s\nike-key=%s\n"
             .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
+    if (node.startsWith("cloud")) {
+      Files.writeString(directory.resolve(node + ".role"), "AUTHORITY");
+    }
   }
 
   /** Writes TLS stores with new keys for a node into an existing directory. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.site.SiteCommand;
 import io.selvedge.api.FabricStatusWithHealth;
 import java.time.Instant;
@@ -12,6 +13,11 @@ import java.util.Map;
 /** Shows which outages the history would record, for tests in other packages. */
 public final class RecordedOutagesView {
   private RecordedOutagesView() {}
+
+  /** Returns the starts of the outages that count towards a revocation, if none is recorded. */
+  public static Map<String, Instant> offlineSince(FabricStatus status) {
+    return HealthMonitor.offlineSince(status, Map.of());
+  }
 
   /** Returns the edges that are recorded as offline if a status lasts for a minute. */
   public static List<String> offlineEdges(FabricStatusWithHealth evaluated) {

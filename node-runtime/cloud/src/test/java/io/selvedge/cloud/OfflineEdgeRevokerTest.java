@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.actors.audit.FabricStatus;
+import io.selvedge.authority.RecordedOutagesView;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +98,41 @@ class OfflineEdgeRevokerTest {
     assertThat(revoked()).isEmpty();
     run(1);
     assertThat(revoked()).containsExactly("node1");
+  }
+
+  @Test
+  void revokesEdgeThatNeverConnected() throws IOException {
+    var nodes =
+        Stream.of("node1", "node2")
+            .map(name ->
+                new FabricStatus.Node(
+                    name,
+                    name,
+                    Instant.EPOCH,
+                    List.of("edge"),
+                    name,
+                    "",
+                    "",
+                    List.of(),
+                    null,
+                    List.of(),
+                    null,
+                    null,
+                    null,
+                    null))
+            .toList();
+    since.clear();
+    since.putAll(
+        RecordedOutagesView.offlineSince(
+            new FabricStatus(Instant.EPOCH, null, nodes, List.of(), List.of(), List.of())));
+
+    run(120);
+    assertThat(warning()).contains("node1 in 1 h");
+    assertThat(revoked()).isEmpty();
+    run(1);
+    assertThat(revoked())
+        .as("node2 is reached, although it has not reported yet")
+        .containsExactly("node1");
   }
 
   @Test

@@ -3,6 +3,8 @@
 package io.selvedge.authority.clusterset;
 
 import io.selvedge.intent.DeclaredManifestObject;
+import io.selvedge.intent.DeclaredManifestObject.OfFabric;
+import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterCidrTranslation;
@@ -38,10 +40,12 @@ public final class RemoteClusterOverlapCheck {
             .map(each -> MemberClusterRanges.of(each.published()))
             .toList();
     var fix = "use a range that no other cluster of the cluster set uses";
-    return declared.checkFabrics(fabric ->
-        overlaps(fabric, before, others, view.clusterSet()).stream()
-            .map(overlap -> fabric.location().error(overlap, fix))
-            .toList());
+    return declared.check(
+        IntentObjectKind.FABRIC,
+        (OfFabric fabric) ->
+            overlaps(fabric, before, others, view.clusterSet()).stream()
+                .map(overlap -> fabric.location().error(overlap, fix))
+                .toList());
   }
 
   private static List<String> overlaps(

@@ -6,6 +6,8 @@ import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
+import io.selvedge.intent.PrivilegeLevel;
+import io.selvedge.intent.RoleApprovals;
 import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.model.Intent;
 import io.selvedge.model.PersistentSortedMap;
@@ -15,19 +17,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.function.Consumer;
 
 /**
  * Stores the registered keys of nodes in a directory, as one {@link RegisteredNode} per {@code
- * NAME.properties} file.
+ * NAME.properties} file. A {@code NAME.role} file contains the node's approved {@link
+ * PrivilegeLevel}.
  *
  * <p>A missing or invalid file does not affect a node that already has a grant. A file that marks
  * the node's keys as revoked removes the node from the fabric.
  */
 public record NodeKeyRegistrationStore(Path directory) {
-  static final String SUFFIX = ".properties";
+  private static final String SUFFIX = ".properties";
+  static final String ROLE_SUFFIX = ".role";
 
   /**
    * A snapshot of all registrations.
@@ -36,7 +41,10 @@ public record NodeKeyRegistrationStore(Path directory) {
    * @param revoked the nodes that have revoked keys and no valid keys
    */
   public record Snapshot(
-      SortedMap<String, NodeKeys> byNode, SortedSet<String> revoked, List<Problem> problems) {
+      SortedMap<String, NodeKeys> byNode,
+      SortedSet<String> revoked,
+      Map<String, PrivilegeLevel> approved,
+      List<Problem> problems) {
     public Snapshot {
       byNode = PersistentSortedMap.copyOf(byNode);
       revoked = PersistentSortedSet.copyOf(revoked);
@@ -49,6 +57,25 @@ public record NodeKeyRegistrationStore(Path directory) {
      */
     public Intent withoutRevoked(Intent intent) {
       return intent.withoutNodes(revoked);
+    }
+
+    public RoleApprovals approvals() {
+      return new RoleApprovals(
+          approved, node -> byNode.containsKey(node) || revoked.contains(node));
+    }
+
+    /**
+     * Returns the keys for which the authority may issue grants. This omits the keys of a host
+     * whose Node was replaced with a more privileged one while the host was joining.
+     */
+    public SortedMap<String, NodeKeys> approvedKeys(Intent intent) {
+      var keys = PersistentSortedMap.copyOf(byNode);
+      for (var node : intent.nodes().values()) {
+        if (!approvals().allows(node)) {
+          keys = keys.with(node.name(), null);
+        }
+      }
+      return keys;
     }
   }
 
@@ -98,6 +125,15 @@ public record NodeKeyRegistrationStore(Path directory) {
     put(node, new RegisteredNode(keys, before.revoked()));
   }
 
+  /** Sets the most privileged role that a node's labels may give it. Needs no lock. */
+  public void approve(String node, PrivilegeLevel level) throws IOException {
+    if (level == PrivilegeLevel.EDGE) {
+      Files.deleteIfExists(directory.resolve(node + ROLE_SUFFIX));
+    } else {
+      AtomicFile.write(directory.resolve(node + ROLE_SUFFIX), level.name());
+    }
+  }
+
   /** Atomically replaces the registration file of a node. */
   public void put(String node, RegisteredNode registration) throws IOException {
     AtomicFile.write(file(node), registration.text());
@@ -118,6 +154,7 @@ public record NodeKeyRegistrationStore(Path directory) {
   }
 
   static boolean isRegistration(String fileName) {
-    return !fileName.startsWith(".") && fileName.endsWith(SUFFIX);
+    return !fileName.startsWith(".")
+        && (fileName.endsWith(SUFFIX) || fileName.endsWith(ROLE_SUFFIX));
   }
 }

@@ -3,6 +3,7 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.actors.allocation.NodeKeys;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
@@ -23,6 +24,7 @@ final class NodeRegistrationReader {
   private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
   private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
   private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
+  private PersistentSortedMap<String, PrivilegeLevel> approved = PersistentSortedMap.empty();
   private PersistentSortedMap<String, Problem> problemsByFile = PersistentSortedMap.empty();
 
   NodeRegistrationReader(Path directory) {
@@ -33,7 +35,7 @@ final class NodeRegistrationReader {
     return switch (DirectorySnapshot.of(directory, NodeKeyRegistrationStore::isRegistration)) {
       case DirectorySnapshot.Unreadable(var reason) ->
           new NodeKeyRegistrationStore.Snapshot(
-              new TreeMap<>(), new TreeSet<>(), List.of(Problem.error(reason)));
+              new TreeMap<>(), new TreeSet<>(), approved, List.of(Problem.error(reason)));
       case DirectorySnapshot.Complete whole -> read(whole);
     };
   }
@@ -44,9 +46,13 @@ final class NodeRegistrationReader {
     var nextProblems = problemsByFile;
     for (var file : whole.changedFiles(files)) {
       var registration = RegisteredNode.NONE;
+      PrivilegeLevel level = null;
+      boolean isRole = file.endsWith(NodeKeyRegistrationStore.ROLE_SUFFIX);
       Problem problem = null;
       try {
-        if (whole.files().containsKey(file)) {
+        if (isRole && whole.files().containsKey(file)) {
+          level = PrivilegeLevel.valueOf(whole.text(file).strip());
+        } else if (whole.files().containsKey(file)) {
           registration = RegisteredNode.parse(whole.text(file));
         }
       } catch (IOException | IllegalArgumentException invalid) {
@@ -55,9 +61,13 @@ final class NodeRegistrationReader {
                 "registration %s is invalid: %s".formatted(file, invalid.getMessage()),
                 "register the node again");
       }
-      var node = file.substring(0, file.length() - NodeKeyRegistrationStore.SUFFIX.length());
-      nextKeys = nextKeys.with(node, registration.validKeys());
-      nextRevoked = nextRevoked.with(node, registration.isRevoked());
+      var node = file.substring(0, file.lastIndexOf('.'));
+      if (isRole) {
+        approved = approved.with(node, level);
+      } else {
+        nextKeys = nextKeys.with(node, registration.validKeys());
+        nextRevoked = nextRevoked.with(node, registration.isRevoked());
+      }
       nextProblems = nextProblems.with(file, problem);
     }
     files = whole;
@@ -72,6 +82,6 @@ final class NodeRegistrationReader {
               "register the node again"));
     }
     problems.addAll(problemsByFile.values());
-    return new NodeKeyRegistrationStore.Snapshot(byNode, revoked, problems);
+    return new NodeKeyRegistrationStore.Snapshot(byNode, revoked, approved, problems);
   }
 }

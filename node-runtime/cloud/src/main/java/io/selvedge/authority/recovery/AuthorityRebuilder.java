@@ -343,7 +343,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
         .orElse(List.of());
   }
 
-  private TrustedFabricView view() {
+  public TrustedFabricView view() {
     return TrustedFabricView.of(SignedRecordFilters.decoded(storedRecords), location.root());
   }
 

@@ -127,6 +127,11 @@ public final class EffectiveIntentBuilder {
     return lastGood.objects().values().stream().toList();
   }
 
+  /** Returns the {@link #accepted} objects by their keys. */
+  public LastGoodManifestObjects lastGood() {
+    return lastGood;
+  }
+
   /** Returns the {@link #accepted} objects of some kinds, without visiting the others. */
   public List<DeclaredManifestObject> acceptedOfKinds(List<IntentObjectKind> kinds) {
     return lastGood.ofKinds(kinds);

@@ -16,6 +16,7 @@ import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.JoinConfig;
@@ -106,6 +107,11 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
     }
     var enrollment = config.resolveSibling("enrollment");
     if (Files.notExists(enrollment)) {
+      approveLabeled(
+          directory,
+          NodeManifestParser.CLOUD_AGENT + ",!" + NodeManifestParser.EDGE,
+          PrivilegeLevel.CLOUD_AGENT);
+      approveLabeled(directory, IntentAssembler.RELAY_LABEL, PrivilegeLevel.RELAY);
       var nodes = new ArrayList<>(separate ? connectors : List.of());
       nodes.add(node);
       enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);
@@ -155,6 +161,16 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
       }
     }
     return null;
+  }
+
+  /** Approves a role for the Nodes that the administrator has labeled before the installation. */
+  private void approveLabeled(Path authority, String selector, PrivilegeLevel level)
+      throws IOException {
+    for (var labeled : cluster.list(IntentObjectKind.NODE, "?labelSelector=" + selector)) {
+      new AuthorityDirectory(authority)
+          .registrationStore()
+          .approve(KubeObjects.name(labeled), level);
+    }
   }
 
   private JsonNode labels(String name) throws IOException {

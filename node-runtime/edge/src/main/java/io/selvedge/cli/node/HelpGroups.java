@@ -27,7 +27,8 @@ public final class HelpGroups implements IHelpSectionRenderer {
       List.of(
           new Group(
               "Setup",
-              "install upgrade rollback uninstall enroll invite join cluster node clean-nodes"),
+              "install upgrade rollback uninstall enroll invite approve join cluster node"
+                  + " clean-nodes"),
           new Group("Configuration", "get describe validate diff apply delete"),
           new Group("Status", "status console history rollout"),
           new Group(
