@@ -107,8 +107,8 @@ class HelmIT {
   }
 
   /**
-   * The site of edge3 is offline from before the installation until after a rollback. It then goes
-   * offline again, now as a peer of the other edges.
+   * The site of edge3 is offline from before the installation until after an upgrade. It then goes
+   * offline again, now as a peer of the other edges. {@link FailedRolloutIT} tests broken releases.
    */
   @Test
   void upgradesAndRollsBackWhileASiteIsOffline(@TempDir Path home) throws Exception {
@@ -152,25 +152,6 @@ class HelmIT {
           .doesNotContain("delete configmap");
       assertThat(nodesWithImage(":next")).containsExactly("cloud1", "edge1", "edge2");
       assertLogsHaveNoWarning("cloud1", "edge1", "edge2");
-
-      var start = Instant.now();
-      assertThat(commands.selvedge("upgrade --tag nxet --timeout 60s", 1))
-          .contains("cannot pull localhost/", "'helm upgrade' failed");
-      assertThat(Duration.between(start, Instant.now())).isLessThan(Duration.ofSeconds(100));
-
-      assertThat(
-              commands.selvedge(
-                  "upgrade --set agent.image.repository=localhost/selvedge-strongswan", 1))
-          .contains(
-              "1 offline, 1 failed; the rollout stopped at edge2",
-              "exited with code 1",
-              "selvedge rollback");
-      assertThat(commands.selvedge("rollout", 1)).contains("the rollout stopped at edge2");
-      assertThat(nodesWithImage("strongswan:next")).containsExactly("edge2");
-
-      assertThat(commands.selvedge("rollback"))
-          .contains("localhost/selvedge-edge:next", withoutEdge3);
-      assertThat(nodesWithImage("edge:next")).containsExactly("edge1", "edge2");
 
       lab().healAll();
       awaitEdge3Updated(commands);
@@ -598,17 +579,7 @@ class HelmIT {
   }
 
   private String runOnHost(String node, String line) {
-    return ProcessRunner.runOrThrow(
-        List.of(
-            "nsenter",
-            "--mount",
-            "--net",
-            "--pid",
-            "--target=" + lab().kubelet(node).pid(),
-            "bash",
-            "-c",
-            line),
-        "");
+    return lab().kubelet(node).runOnHost(line);
   }
 
   private List<String> tunnels() {

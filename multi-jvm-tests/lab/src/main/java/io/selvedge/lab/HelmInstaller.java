@@ -152,6 +152,15 @@ public final class HelmInstaller {
     values.put(
         "connectorPublicAddresses",
         toStrings(fabric.connectors().getOrDefault(connector, List.of())));
+    var more =
+        fabric.connectors().entrySet().stream()
+            .filter(each -> !each.getKey().equals(connector))
+            .map(each ->
+                Map.of("node", each.getKey(), "publicAddresses", toStrings(each.getValue())))
+            .toList();
+    if (!more.isEmpty()) {
+      values.put("moreConnectors", more);
+    }
     values.put("clusterCIDR", toStrings(fabric.clusterCidrs()));
     values.put("serviceClusterIPRange", toStrings(fabric.serviceCidrs()));
     values.put("fabricCIDR", lab.fabric().protectedCidrs().getLast().toString());

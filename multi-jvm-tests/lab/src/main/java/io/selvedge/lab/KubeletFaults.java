@@ -65,6 +65,13 @@ public final class KubeletFaults {
     ProcessRunner.runOrThrow("nsenter", "--mount", "--target=" + pid(), "sh", "-ec", WIPE);
   }
 
+  /** Runs a Bash script on the host of a real kubelet, and returns its output. */
+  public String runOnHost(String script) {
+    return ProcessRunner.runOrThrow(
+        List.of("nsenter", "--mount", "--net", "--pid", "--target=" + pid(), "bash", "-c", script),
+        "");
+  }
+
   /** Returns the process id of the host's real kubelet. */
   public String pid() {
     return ProcessRunner.runOrThrow(

@@ -1,0 +1,10 @@
+# The production profile, in which the operator runs both connectors as pods. cloud2 runs the authority.
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata: { name: beijing }
+spec:
+  clusterCIDRs: [10.244.0.0/16]
+  serviceCIDRs: [10.96.0.0/16]
+  connectors:
+    - { node: cloud1, publicAddresses: [10.99.1.2] }
+    - { node: cloud3, publicAddresses: [10.99.1.4] }
