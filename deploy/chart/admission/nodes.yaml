@@ -82,19 +82,25 @@ kind: ValidatingAdmissionPolicyBinding
 metadata: { name: selvedge-mirror-pods }
 spec: { policyName: selvedge-mirror-pods, validationActions: [Deny] }
 ---
-# Network policies and Services select pods by their labels, which a status update can change too.
-# NodeRestriction prevents this for kubelets, and this policy for KubeEdge's CloudCore.
+# Network policies select pods by their namespace and labels. This policy prevents a node from
+# choosing them for a mirror pod, and from changing the labels later, which NodeRestriction prevents
+# only for kubelets. Network policies do not select the pods on the host network.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: { name: selvedge-pod-labels }
 spec:
   matchConstraints:
     resourceRules:
-    - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status] }
+    - { apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods, pods/status] }
   matchConditions:
-  - { name: cloudcore, expression: "request.userInfo.username.matches('^system:serviceaccount:[^:]+:cloudcore$')" }
+  - name: node
+    expression: "'system:nodes' in request.userInfo.groups || request.userInfo.username.matches('^system:serviceaccount:[^:]+:cloudcore$')"
   validations:
-  - expression: "object.metadata.?labels.orValue({}) == oldObject.metadata.?labels.orValue({})"
+  - expression: >-
+      oldObject != null || object.spec.?hostNetwork.orValue(false)
+      || namespaceObject.metadata.?labels[?'selvedge.io/static-pods'].orValue('') == 'true'
+    message: a static pod could impersonate any pod of its namespace; to allow it, label the namespace selvedge.io/static-pods=true
+  - expression: "oldObject == null || object.metadata.?labels.orValue({}) == oldObject.metadata.?labels.orValue({})"
     message: a node must not change the labels of its pods; set them with kubectl
 ---
 apiVersion: admissionregistration.k8s.io/v1

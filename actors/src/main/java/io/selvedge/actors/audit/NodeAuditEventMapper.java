@@ -64,7 +64,6 @@ final class NodeAuditEventMapper {
               .withChanges(
                   new AuditFactChange(
                       PROBLEM_PART, new AuditedStateFact.AllocationRejection(problem)));
-      case NodeEvent.RoleRejected(var reason) -> summarize(reason);
       case NodeEvent.Recovered(var record) -> AuditEventMapper.recovered(record);
       case NodeEvent.Published(var record) -> AuditEventMapper.published(record);
       case NodeEvent.EpochOpened(var epoch, _, _) ->

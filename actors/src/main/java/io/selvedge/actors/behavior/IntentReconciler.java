@@ -8,7 +8,6 @@ import io.selvedge.actors.authority.IntentToCommandsTranslator;
 import io.selvedge.actors.authority.IntentTranslationCache;
 import io.selvedge.actors.behavior.EntityMessage.CommandReply;
 import io.selvedge.actors.command.FabricCommand;
-import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.entity.CommandEnvelope;
 import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
@@ -202,16 +201,6 @@ public final class IntentReconciler {
       DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
       throws NoReplyException, InterruptedException {
     return policies.reconcile(desired, directory(), outdated, unconfirmed, now);
-  }
-
-  /** Adds a rejected role to the history of a node, if the node is or was in the fabric. */
-  public void journalRejectedRole(String node, String reason)
-      throws NoReplyException, InterruptedException {
-    var member = directory().members().get(node);
-    if (member != null) {
-      var id = new RecordSubjectId(cluster.id(), member.uid()).toString();
-      await(entities.send(new CommandEnvelope(id, new NodeCommand.RejectRole(reason))));
-    }
   }
 
   /** Returns the current records that {@link #reconcilePolicies} has published. */

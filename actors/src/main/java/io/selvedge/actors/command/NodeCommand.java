@@ -26,9 +26,6 @@ public sealed interface NodeCommand extends EntityCommand {
   /** Sets the desired state of the node. */
   record SetDesiredState(IntentVersion intentVersion, NodeSpec spec) implements NodeCommand {}
 
-  /** Journals that the labels of the node request a role that is not approved. */
-  record RejectRole(String reason) implements NodeCommand {}
-
   /** Removes the node from the fabric. */
   record Remove(IntentVersion intentVersion, RemovalReason reason) implements NodeCommand {}
 

@@ -14,6 +14,7 @@ import io.selvedge.actors.node.NodeState.Active;
 import io.selvedge.actors.publication.PostRestoreRecordRecovery;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import java.util.Objects;
@@ -30,8 +31,8 @@ final class NodeAllocationRequester {
 
   /**
    * Returns the request for addresses and keys that matches the node's desired state. Returns null
-   * if the node's allocation must not change: the node is not declared, its keys are revoked, or
-   * Calico took over its pods after its grant was published.
+   * if the node's allocation must not change: the node is not declared, its keys are revoked, its
+   * role is not approved, or Calico took over its pods after its grant was published.
    */
   static @Nullable NodeAllocationRequest claim(NodeState state) {
     if (!(state instanceof Active declared)) {
@@ -43,7 +44,7 @@ final class NodeAllocationRequester {
       return null;
     }
     var node = spec.node();
-    if (node.usesUndeclaredCalico() && grant(declared) != null) {
+    if ((node.usesUndeclaredCalico() && grant(declared) != null) || lacksApproval(declared)) {
       return null; // The node retains the allocation in its existing grant.
     }
     return new NodeAllocationRequest(
@@ -52,6 +53,18 @@ final class NodeAllocationRequester {
         spec.isEdge(),
         node.usesUndeclaredCalico() ? node.blocks() : node.podCidrs(),
         keys);
+  }
+
+  /**
+   * Returns whether the keys of the node's grant would gain a more privileged role. The desired
+   * state contains keys only for an approved role, and a grant can outlive both its registration
+   * and its Node's last valid version, for example if an older backup is restored.
+   */
+  static boolean lacksApproval(Active declared) {
+    var grant = declared.spec().keys() == null ? grant(declared) : null;
+    return grant != null
+        && PrivilegeLevel.of(declared.spec().node().roles())
+            .exceeds(PrivilegeLevel.of(grant.roles()));
   }
 
   /** Returns the node's registered keys or, if none are registered, its previous keys. */

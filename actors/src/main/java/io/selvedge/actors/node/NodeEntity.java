@@ -83,7 +83,6 @@ public final class NodeEntity implements EventSourcedEntity<NodeCommand, NodeEve
         }
         builder.warn(problem);
       }
-      case NodeCommand.RejectRole(var reason) -> builder.emit(new NodeEvent.RoleRejected(reason));
       case NodeCommand.RecoverLostRecords(var records) ->
           PostRestoreRecordRecovery.missingRecords(
                   signer.key(), state.retained().published(), records)
@@ -138,7 +137,6 @@ public final class NodeEntity implements EventSourcedEntity<NodeCommand, NodeEve
       case NodeEvent.Granted(var claim, var allocation) ->
           state.with(retained.granted(claim, allocation));
       case NodeEvent.Refused(var claim, _) -> state.with(retained.refused(claim));
-      case NodeEvent.RoleRejected _ -> state;
       case NodeEvent.Recovered(var record) ->
           state.with(retained.with(retained.published().recovered(record)));
       case NodeEvent.Published(var record) ->

@@ -35,9 +35,6 @@ public sealed interface NodeEvent {
   /** The Fabric entity rejected the node's request for addresses and keys. */
   record Refused(NodeAllocationRequest claim, String problem) implements NodeEvent {}
 
-  /** The labels of the node requested a role that is not approved. */
-  record RoleRejected(String reason) implements NodeEvent {}
-
   /** A record that was missing from a restored journal was recovered from the fabric. */
   record Recovered(SignedRecord record) implements NodeEvent {}
 

@@ -74,6 +74,15 @@ final class NodeGrantPublisher {
       retainGrant(declared, publication);
       return;
     }
+    if (NodeAllocationRequester.lacksApproval(declared)) {
+      builder.warn(
+          Problem.error(
+                  "the keys of node %s are not registered for its new role".formatted(name),
+                  "correct the role labels, or revoke the node and let it join again")
+              .aboutNode(name));
+      retainGrant(declared, publication);
+      return;
+    }
     if (declared.spec().node().usesUndeclaredCalico()) {
       // The node's plan would create a bridge on addresses that running Calico pods use.
       builder.warn(

@@ -210,7 +210,6 @@ public final class EventExamples {
         new NodeEvent.Granted(
             CLAIM, new NodeAddressAllocation(IpAddress.parse("100.71.0.11"), cidrs())),
         new NodeEvent.Refused(CLAIM, "node edge1 gets no address"),
-        new NodeEvent.RoleRejected("the role relay is not approved"),
         new NodeEvent.Recovered(record),
         new NodeEvent.Published(record),
         new NodeEvent.EpochOpened(2, -7_000_000_000_000_000_001L, RECEIVED),

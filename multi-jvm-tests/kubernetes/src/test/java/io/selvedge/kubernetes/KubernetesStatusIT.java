@@ -380,7 +380,11 @@ class KubernetesStatusIT {
                     .formatted(cloudCore, "{\"metadata\":{\"labels\":{\"app\":\"db\"}}}")
                     .split(" ")))
         .hasMessageContaining("must not change the labels of its pods");
+    assertThatThrownBy(
+            () -> kubectl("label", "pod/till", "--namespace=selvedge", "app=db", cloudCore))
+        .hasMessageContaining("must not change the labels of its pods");
     kubectl("delete", "pod/till", "--namespace=selvedge");
+    checkStaticPodsNeedTheNamespacesConsent(cloudCore);
     register(cloudCore, "edge: '', node-role.kubernetes.io/agent: '', selvedge.io/site: a", "");
     assertThatThrownBy(() -> register(cloudCore, "cloud-agent: ''", ""))
         .hasMessageContaining("must not change its labels");
@@ -392,6 +396,41 @@ class KubernetesStatusIT {
         .untilAsserted(() ->
             assertThat(kubectl("get", "community/line-1", "-o", "json"))
                 .doesNotContain("LabelsProtected"));
+  }
+
+  private void checkStaticPodsNeedTheNamespacesConsent(String cloudCore) throws IOException {
+    kubectl("create", "namespace", "static");
+    var kubelet = "--as=system:node:node1 --as-group=system:nodes";
+    for (var user : List.of(kubelet, cloudCore)) {
+      createMirrorPod(user, /* hostNetwork= */ true);
+      assertThatThrownBy(() -> createMirrorPod(user, /* hostNetwork= */ false))
+          .hasMessageContaining("label the namespace selvedge.io/static-pods=true");
+    }
+    kubectl("label", "namespace/static", "selvedge.io/static-pods=true");
+    await()
+        .ignoreExceptions()
+        .untilAsserted(() -> createMirrorPod(kubelet, /* hostNetwork= */ false));
+  }
+
+  private void createMirrorPod(String user, boolean hostNetwork) throws IOException {
+    var manifest = state.resolve("mirror-pod.yaml");
+    Files.writeString(
+        manifest,
+        """
+        apiVersion: v1
+        kind: Pod
+        metadata:
+          name: db
+          namespace: static
+          labels: { app: db }
+          annotations: { kubernetes.io/config.mirror: db }
+          ownerReferences: [{ apiVersion: v1, kind: Node, name: node1, uid: %s, controller: true }]
+        spec: { nodeName: node1, hostNetwork: %s, containers: [{ name: db, image: db }] }
+        """
+            .formatted(
+                kubectl("get", "node/node1", "-o", "jsonpath={.metadata.uid}").strip(),
+                hostNetwork));
+    kubectl("create --dry-run=server --filename %s %s".formatted(manifest, user).split(" "));
   }
 
   private void register(String user, String role, String spec) throws IOException {

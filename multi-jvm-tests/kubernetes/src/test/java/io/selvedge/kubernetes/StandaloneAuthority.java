@@ -141,10 +141,6 @@ final class StandaloneAuthority implements AutoCloseable {
     return authority;
   }
 
-  String history(String node) {
-    return authority.answer("GET /v1/history?name=" + node);
-  }
-
   TrustedFabricView view() {
     return TrustedFabricView.of(
         storedRecords.values().stream().flatMap(record -> record.decode().stream()).toList(),

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.ImpostorClient;
 import io.selvedge.join.JoinRejectedException;
@@ -16,6 +15,7 @@ import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.pki.IkeKeys;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -186,7 +186,6 @@ class TokenEnrollmentIT {
     awaitText(() -> kubectl("get", "node/node5", "-o", "jsonpath={.status.conditions}"), reason);
     awaitText(
         () -> cloud.authority().problems().toString(), "'selvedge approve node5 --role authority'");
-    awaitText(() -> cloud.history("node5"), reason);
 
     assertThat(join(tokenOf("node5"), "rejoined").roles()).containsExactly(NodeRole.EDGE);
 

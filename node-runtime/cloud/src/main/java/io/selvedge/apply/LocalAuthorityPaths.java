@@ -77,7 +77,7 @@ public record LocalAuthorityPaths(NodeSettings node, AuthorityDirectories direct
     return effective.preview(
         source,
         declared instanceof IntentSourceReadResult.Snapshot whole
-            ? registered().approvals().check(whole, effective.lastGood(), (_, _) -> {})
+            ? registered().approvals().check(whole, effective.lastGood())
             : declared);
   }
 

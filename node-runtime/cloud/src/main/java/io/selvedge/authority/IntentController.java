@@ -34,7 +34,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
@@ -99,7 +98,6 @@ final class IntentController implements AutoCloseable {
   private volatile NodeKeyRegistrationStore.@Nullable Snapshot keys;
   private volatile Map<String, Problem> nodeProblems = Map.of();
   private SortedSet<Problem> unfulfilled = new TreeSet<>();
-  private Set<String> journaledRejections = Set.of();
   private List<ManifestError> clusterSetErrors = List.of();
   private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
 
@@ -406,12 +404,6 @@ final class IntentController implements AutoCloseable {
                 ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
                 : new TreeSet<>());
     unfulfilled = reconciler.reconcile(state);
-    for (var rejected : loader.rejectedRoles().entrySet()) {
-      if (!journaledRejections.contains(rejected.getValue())) {
-        reconciler.journalRejectedRole(rejected.getKey(), rejected.getValue());
-      }
-    }
-    journaledRejections = Set.copyOf(loader.rejectedRoles().values());
     for (var node : waiting) {
       unfulfilled.add(
           Problem.error(

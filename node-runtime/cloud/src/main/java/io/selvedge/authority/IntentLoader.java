@@ -13,7 +13,6 @@ import io.selvedge.intent.IntentSource;
 import io.selvedge.intent.IntentSourceReadResult;
 import io.selvedge.intent.LastGoodManifestObjects;
 import io.selvedge.intent.ManifestErrorSummary;
-import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.ReservedCidrs;
 import io.selvedge.intent.RoleApprovals;
 import io.selvedge.intent.UnreachableNodeIndex;
@@ -25,14 +24,15 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.StaleDesiredStateReasons;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -53,8 +53,8 @@ final class IntentLoader implements AutoCloseable {
   private final NodeKeyRegistrationStore registrations;
   private RoleApprovals approvals = new RoleApprovals(Map.of(), _ -> true);
 
-  /** The reason why the role of a Node was last rejected, by node name. */
-  private final Map<String, String> rejectedRoles = new TreeMap<>();
+  /** The approvals before the last withdrawal, which callers see until they notice the change. */
+  private @Nullable Map<String, PrivilegeLevel> outdatedApprovals;
 
   private final UnreachableNodeIndex unknownNodeIndex = new UnreachableNodeIndex();
   private volatile @Nullable IntentSourceReadResult declared;
@@ -139,7 +139,12 @@ final class IntentLoader implements AutoCloseable {
    * rejected.
    */
   SortedSet<Problem> load(RoleApprovals current) throws IOException {
-    approvals = current;
+    if (current.levels().equals(outdatedApprovals)) {
+      approvals = registrations.read().approvals();
+    } else {
+      approvals = current;
+      outdatedApprovals = null;
+    }
     var problems = loadDeclared();
     effectiveIntent.damageReport().ifPresent(report -> problems.add(Problem.error(report)));
     return problems;
@@ -177,8 +182,7 @@ final class IntentLoader implements AutoCloseable {
             clusterSet.view(),
             current == null ? ClusterSetIntent.NONE : current.clusterSet());
     var before = effectiveIntent.lastGood();
-    rejectedRoles.clear();
-    checked = approvals.check(checked, before, rejectedRoles::put);
+    checked = approvals.check(checked, before);
     var reading = immutableFields.check(effectiveIntent.update(sourceName, checked));
     withdrawApprovals(before);
     if (reading instanceof IntentLoadResult.Loaded) {
@@ -193,15 +197,13 @@ final class IntentLoader implements AutoCloseable {
   /** Lowers the approval of each Node that was demoted or deleted, so that it cannot undo that. */
   private void withdrawApprovals(LastGoodManifestObjects before) throws IOException {
     for (var node : approvals.levels().keySet()) {
-      var now = PrivilegeLevel.of(node, effectiveIntent.lastGood());
-      if (PrivilegeLevel.of(node, before).exceeds(now) && approvals.levelOf(node).exceeds(now)) {
+      var now = RoleApprovals.acceptedLevel(node, effectiveIntent.lastGood());
+      if (RoleApprovals.acceptedLevel(node, before).exceeds(now)
+          && approvals.levelOf(node).exceeds(now)) {
         registrations.approve(node, now);
+        outdatedApprovals = Objects.requireNonNullElse(outdatedApprovals, approvals.levels());
       }
     }
-  }
-
-  Map<String, String> rejectedRoles() {
-    return rejectedRoles;
   }
 
   private void accept(IntentLoadResult.Loaded loaded) {

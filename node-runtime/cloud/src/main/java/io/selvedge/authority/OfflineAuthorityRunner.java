@@ -103,10 +103,7 @@ public final class OfflineAuthorityRunner {
         var declared =
             new IntentSourceReadResult.Snapshot(List.copyOf(good.objects().values()), List.of());
         var unapproved =
-            registrations
-                .approvals()
-                .check(declared, LastGoodManifestObjects.EMPTY, (_, _) -> {})
-                .rejections();
+            registrations.approvals().check(declared, LastGoodManifestObjects.EMPTY).rejections();
         if (!unapproved.isEmpty()) {
           yield new Result.Rejected(List.of(unapproved.getFirst().error()));
         }

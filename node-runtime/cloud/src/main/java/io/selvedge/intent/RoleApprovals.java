@@ -6,10 +6,10 @@ import io.selvedge.intent.DeclaredManifestObject.OfFabric;
 import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.NodeIntent;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.model.Problem;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -47,17 +47,21 @@ public record RoleApprovals(Map<String, PrivilegeLevel> levels, Predicate<String
     return levels.getOrDefault(node, PrivilegeLevel.EDGE);
   }
 
+  /** Returns the level of an accepted Node, or that of an edge if there is no such Node. */
+  public static PrivilegeLevel acceptedLevel(String node, LastGoodManifestObjects accepted) {
+    return accepted.get(DeclaredManifestObject.key("Node", node)) instanceof OfNode found
+            && accepted.get(EffectiveManifestObjects.FABRIC) instanceof OfFabric fabric
+        ? PrivilegeLevel.of(found.rolesUnder(fabric.cni()))
+        : PrivilegeLevel.EDGE;
+  }
+
   /**
    * Rejects each Node that would gain privileges without approval, so that its last valid version
    * stays in effect. A Node that was never enrolled and is no edge may request any role, because it
    * has no grant until the role is {@linkplain #allows allowed}.
-   *
-   * @param onRejected receives the name of each rejected Node and the reason
    */
   public IntentSourceReadResult.Snapshot check(
-      IntentSourceReadResult.Snapshot declared,
-      LastGoodManifestObjects last,
-      BiConsumer<String, String> onRejected) {
+      IntentSourceReadResult.Snapshot declared, LastGoodManifestObjects last) {
     var first =
         declared.ofKinds(List.of(IntentObjectKind.FABRIC)).stream().findFirst().orElse(null);
     if (!(last.objects().getOrDefault(EffectiveManifestObjects.FABRIC, first)
@@ -70,7 +74,7 @@ public record RoleApprovals(Map<String, PrivilegeLevel> levels, Predicate<String
           var name = node.node().name();
           var requested = PrivilegeLevel.of(node.rolesUnder(fabric.cni()));
           boolean gainsPrivileges =
-              requested.exceeds(levelOf(name)) && requested.exceeds(PrivilegeLevel.of(name, last));
+              requested.exceeds(levelOf(name)) && requested.exceeds(acceptedLevel(name, last));
           boolean hasBoundRole =
               isEnrolled.test(name)
                   || (last.get(node.key()) instanceof OfNode before && before.isEdge());
@@ -80,7 +84,6 @@ public record RoleApprovals(Map<String, PrivilegeLevel> levels, Predicate<String
           var reason =
               "the labels of node %s request the role %s, which is not approved"
                   .formatted(name, requested);
-          onRejected.accept(name, reason);
           return List.of(node.location().error(reason, requested.approvalHint(name)));
         });
   }

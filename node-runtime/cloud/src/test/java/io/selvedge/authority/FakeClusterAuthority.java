@@ -9,11 +9,13 @@ import io.selvedge.authority.clusterset.ClusterSetRangeAssigner;
 import io.selvedge.authority.clusterset.LocalClusterProfileBuilder;
 import io.selvedge.authority.clusterset.MemberClusterRanges;
 import io.selvedge.authority.clusterset.RemoteClusterOverlapCheck;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.OfflineRootKey;
 import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
+import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.ManifestReader;
 import io.selvedge.model.AllowedRemoteClusterCidrs;
@@ -60,7 +62,7 @@ final class FakeClusterAuthority {
   final ClusterSetRecordLookup records =
       new ClusterSetRecordLookup(
           this::view, writer -> CompletableFuture.completedFuture(signedBy(writer)));
-  private final EffectiveIntentBuilder manifests;
+  EffectiveIntentBuilder manifests;
   private IntentReconciler reconciler;
   private ClusterSetStatePersister controller;
   private ClusterSetIntent declared = ClusterSetIntent.NONE;
@@ -111,6 +113,13 @@ final class FakeClusterAuthority {
     settle();
   }
 
+  /** Returns a loader of other manifests than those of this authority. */
+  IntentLoader loader(AuthorityDirectories directories) {
+    var lossCheck = new JournalLossCheck(reconciler, records.lookup(), authority.key());
+    return new IntentLoader(
+        directories, name, lossCheck, controller, KubernetesObjectListener.NONE, () -> {});
+  }
+
   void trust(long version, RecordSigner... authorities) {
     var listed = Stream.of(authorities).map(each -> each.key());
     receive(List.of(new OfflineRootKey(root, name).trust(version, listed.toList())));
@@ -152,8 +161,7 @@ final class FakeClusterAuthority {
           keys.approvals()
               .check(
                   RemoteClusterOverlapCheck.check(snapshot, view(), declared),
-                  manifests.lastGood(),
-                  (_, _) -> {});
+                  manifests.lastGood());
       var loaded = (IntentLoadResult.Loaded) manifests.update("test", checked);
       declared = loaded.intent().clusterSet();
       reconciler.recoverRecords(signedBy(authority.key()));

@@ -26,7 +26,7 @@ import io.selvedge.imports.DerivedServiceIpAllocator;
 import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.IntentSourceReadResult;
-import io.selvedge.intent.PrivilegeLevel;
+import io.selvedge.intent.RoleApprovals;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
@@ -39,6 +39,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.IpFamily;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
@@ -59,6 +60,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -215,6 +217,32 @@ class IntentControllerTest {
 
           assertThat(rolesOfEdge8(reconciler)).isEmpty();
         });
+  }
+
+  @Test
+  void demotedNodeCannotUseAnApprovalWhoseWithdrawalIsNotNoticedYet(@TempDir Path other)
+      throws Exception {
+    var registrations = new NodeKeyRegistrationStore(directories.registrations());
+    KeyFixtures.register(directories.registrations(), "edge8");
+    registrations.approve("edge8", PrivilegeLevel.CONNECTOR);
+    var outdated = registrations.read().approvals();
+    declareEdge8("connector: agent");
+    try (var loader = new FakeClusterAuthority(other, "beijing", 1).loader(directories)) {
+      loader.start(() -> {});
+      Callable<PrivilegeLevel> level =
+          () -> {
+            loader.load(outdated);
+            return RoleApprovals.acceptedLevel("edge8", loader.accepted());
+          };
+      await().until(level, PrivilegeLevel.CONNECTOR::equals);
+      declareEdge8("edge: ''");
+      await().until(level, PrivilegeLevel.EDGE::equals);
+
+      declareEdge8("connector: agent");
+
+      await().until(() -> loader.load(outdated).toString().contains("not approved"));
+      assertThat(level.call()).isEqualTo(PrivilegeLevel.EDGE);
+    }
   }
 
   private void declareEdge8(String role) throws IOException {

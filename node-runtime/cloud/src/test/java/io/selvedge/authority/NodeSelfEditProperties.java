@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.intent.ManifestJson;
+import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
@@ -146,6 +147,21 @@ class NodeSelfEditProperties {
       assertThat(access()).doesNotContain("reads everything");
       assertThat(cluster.view().fabricSettings()).isEqualTo(cloud);
     }
+  }
+
+  /** After a restore, only the grant may show that a node is enrolled as an edge. */
+  @Property(tries = 4)
+  void edgeThatIsMissingFromTheAuthoritysFilesKeepsItsRole(@ForAll long seed) throws Exception {
+    start(new Random(seed));
+    var before = grant();
+    Files.delete(cluster.registrations.directory().resolve("edge3.properties"));
+    cluster.manifests = new EffectiveIntentBuilder(directory.resolve("restored"), _ -> List.of());
+
+    labels.remove(EDGE);
+    apply();
+
+    assertThat(grant()).isEqualTo(before);
+    assertThat(cluster.problems.toString()).contains("not registered for its new role");
   }
 
   private void start(Random random) throws Exception {

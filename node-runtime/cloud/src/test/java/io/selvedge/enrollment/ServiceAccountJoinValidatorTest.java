@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.intent.IntentLoadResult;
-import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.SampleManifests;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.pki.RecordKeyPair;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -3,10 +3,10 @@
 package io.selvedge.authority.files;
 
 import io.selvedge.actors.allocation.NodeKeys;
-import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.directory.DirectorySnapshot;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Path;

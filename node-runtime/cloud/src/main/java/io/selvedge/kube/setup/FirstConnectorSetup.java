@@ -16,10 +16,10 @@ import io.selvedge.enrollment.OfflineNodeGrantIssuer;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.KubeObjects;
-import io.selvedge.intent.PrivilegeLevel;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.JoinConfig;
+import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.node.install.HostInstaller;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -107,11 +107,11 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
     }
     var enrollment = config.resolveSibling("enrollment");
     if (Files.notExists(enrollment)) {
+      approveLabeled(directory, IntentAssembler.RELAY_LABEL, PrivilegeLevel.RELAY);
       approveLabeled(
           directory,
           NodeManifestParser.CLOUD_AGENT + ",!" + NodeManifestParser.EDGE,
           PrivilegeLevel.CLOUD_AGENT);
-      approveLabeled(directory, IntentAssembler.RELAY_LABEL, PrivilegeLevel.RELAY);
       var nodes = new ArrayList<>(separate ? connectors : List.of());
       nodes.add(node);
       enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.intent;
+package io.selvedge.model;
 
-import io.selvedge.intent.DeclaredManifestObject.OfFabric;
-import io.selvedge.intent.DeclaredManifestObject.OfNode;
-import io.selvedge.model.EnumNames;
-import io.selvedge.model.NodeRole;
 import java.util.Set;
 
 /** The roles that an administrator can approve, from the least to the most privileged. */
@@ -24,14 +20,6 @@ public enum PrivilegeLevel {
       return AUTHORITY;
     }
     return roles.contains(NodeRole.CONNECTOR) ? CONNECTOR : CLOUD_AGENT;
-  }
-
-  /** Returns the level of an accepted Node, or {@link #EDGE} if there is no such Node. */
-  public static PrivilegeLevel of(String node, LastGoodManifestObjects accepted) {
-    return accepted.get(DeclaredManifestObject.key("Node", node)) instanceof OfNode found
-            && accepted.get(EffectiveManifestObjects.FABRIC) instanceof OfFabric fabric
-        ? of(found.rolesUnder(fabric.cni()))
-        : EDGE;
   }
 
   public boolean exceeds(PrivilegeLevel other) {
