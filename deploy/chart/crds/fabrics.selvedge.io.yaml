@@ -248,7 +248,6 @@ spec:
                           additionalProperties: { type: string, maxLength: 63 }
                           description: The labels of the nodes. An empty value matches any value. Without labels, the entry applies to all nodes.
                         settings: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                  nodeSettingsHash: { type: string, maxLength: 64, description: Set by the Helm chart. Pods are replaced only if the DaemonSet cloud has the same hash. }
                   resources:
                     type: object
                     properties:

@@ -43,9 +43,6 @@
 {{- if dig "writeObjects" true (.Values.globalServices | default dict) }}true{{ end }}
 {{- end }}
 
-{{/* Identifies the value nodeSettings. Is empty if the list is empty. */}}
-{{- define "selvedge.nodeSettingsHash" }}{{ with .Values.nodeSettings }}{{ toJson . | sha256sum | trunc 12 }}{{ end }}{{ end }}
-
 {{- define "selvedge.usesHooks" -}}
 {{- if ne (toString .Values.hooks) "false" }}true{{ end }}
 {{- end }}

@@ -40,9 +40,9 @@
 {{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
 {{- $_ = set $node "env" $env }}
 
-{{- /* The operator replaces pods with a different hash once the Fabric specifies this release's agent image and nodeSettings. */}}
+{{- /* The operator replaces pods with a different hash once the Fabric specifies this hash and this release's agent image. */}}
 {{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (toJson $pod | sha256sum | trunc 12)) }}
-{{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .) "selvedge.io/node-settings" (include "selvedge.nodeSettingsHash" .)) }}
+{{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
 {{ toYaml $set }}
 ---
 # Prevents a drain or the descheduler from evicting the only authority.

@@ -72,7 +72,6 @@ spec:
     {{- end }}
     {{- with .Values.nodeSettings }}
     nodeSettings: {{ toJson . }}
-    nodeSettingsHash: {{ include "selvedge.nodeSettingsHash" $ | quote }}
     {{- end }}
     {{- with .Values.agent.args }}
     arguments:

@@ -177,7 +177,7 @@ class FailedRolloutIT {
     var others = pods();
     others.remove("edge1");
     try (var traffic = new FleetTraffic(lab(), List.of("edge2-a", "cloud1-a", "cloud2-a"))) {
-      // An uplink whose budget is exhausted carries no tunnel.
+      // An uplink whose budget is exhausted is not used for tunnels.
       helmUpgradeFails(
           """
           --set-json 'nodeSettings=[{"nodeSelector": {"%s": ""},

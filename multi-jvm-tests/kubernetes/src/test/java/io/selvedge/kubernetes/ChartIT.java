@@ -331,7 +331,7 @@ class ChartIT {
     var rendered = helmOrFail("helm4", "template", CHART, REQUIRED_VALUES, CIDR_VALUES, settings);
     assertThat(rendered)
         .contains("value: '[{\"dns.ttl\":\"1 s\"},{\"uplinks\":[]}]'", "{\"dns.ttl\":\"2s\"}")
-        .containsPattern("(?s)selvedge.io/node-settings: \"?(\\w{12}).*nodeSettingsHash: \"\\1\"");
+        .containsPattern("(?s)selvedge.io/hash: \"?(\\w{12}).*authorityHash: \"\\1\"");
   }
 
   @Test

@@ -246,7 +246,12 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
     var _ =
         statusRegistry
             .started()
-            .thenRun(() -> Thread.startVirtualThread(cluster.diagnostics().statistics()::sample));
+            .thenRun(() ->
+                Thread.startVirtualThread(() ->
+                    cluster
+                        .diagnostics()
+                        .statistics()
+                        .sample(settings.dataDir().resolve("data-volume"))));
     var nodeStatus =
         new NodeStatusBuilder(
             identity.grant().name(),

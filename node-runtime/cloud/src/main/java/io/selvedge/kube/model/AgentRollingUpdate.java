@@ -189,20 +189,27 @@ public final class AgentRollingUpdate {
       case KEEP_A_WORKING_CONNECTOR ->
           isFailedConnector
               || !connectors.contains(node)
-              || connectors.stream().allMatch(other -> other == node || canStandIn(other, node));
-      case ONE_NODE_PER_SITE -> node.isConnector() || !busySites.contains(node.site());
+              || connectors.stream().allMatch(other -> other == node || canTakeOver(other, node));
+      case ONE_NODE_PER_SITE ->
+          node.isConnector()
+              || (node.is(NEEDS_REPAIR) && node.isFailing())
+              || !busySites.contains(node.site());
     };
   }
 
   /** Returns whether a connector is at least as healthy as the one that is to be replaced. */
-  private static boolean canStandIn(RolloutNode other, RolloutNode replaced) {
+  private static boolean canTakeOver(RolloutNode other, RolloutNode replaced) {
     return other.isAvailable() || (!replaced.isAvailable() && !other.isDown());
   }
 
-  /** Failed edges do not stop a proven release, so that a rollback reaches all other nodes. */
+  /**
+   * Failed edges do not stop a proven release, so that a rollback reaches all other nodes. Rejected
+   * settings do, because a new label can select settings that no canary has tried.
+   */
   private boolean exceedsTolerance(List<RolloutNode> failed, RolloutState state) {
     return failed.stream().anyMatch(RolloutNode::isConnector)
-        || (!state.isProven() && failed.size() > count(settings.maxFailed()));
+        || select(failed, node -> !state.isProven() || node.hasRejectedSettings()).size()
+            > count(settings.maxFailed());
   }
 
   /** Orders the candidates. A broken connector comes first, because no edge recovers without it. */
@@ -224,7 +231,9 @@ public final class AgentRollingUpdate {
     if (changed.stream().allMatch(node -> node.is(OFFLINE))) {
       if (agents.stream().anyMatch(node -> node.is(UPDATED))
           || (changed.isEmpty()
-              && (previous.isInstalled() || agents.stream().allMatch(node -> node.is(OFFLINE))))) {
+              && agents.stream()
+                  .allMatch(
+                      node -> previous.isInstalled() ? !node.isBetweenPods() : node.is(OFFLINE)))) {
         return 0; // The release changes nothing that a canary could test.
       }
     }
@@ -257,7 +266,8 @@ public final class AgentRollingUpdate {
             && !isHalted
             && updating == 0
             && updated.size() > in(BLOCKED, STARTING).size()
-            && in(PENDING).stream().noneMatch(RolloutNode::isConnector);
+            && in(PENDING, BLOCKED).stream()
+                .noneMatch(node -> node.isConnector() && node.isOutdated());
     var updates = new TreeMap<String, NodeUpdate>();
     for (var node : nodes) {
       var update = node.update();

@@ -128,12 +128,11 @@ final class AgentWorkloadPlanner {
     writes.addAll(0, successors);
     // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
     // template. Successors are urgent, and must not wait until the nodes have been polled.
-    boolean settled =
+    boolean areSetsCurrent =
         sets.isEmpty()
-            && successors.isEmpty()
-            && isSameRelease()
             && live.of(ManagedResourceKind.DAEMON_SET).values().stream()
                 .allMatch(AgentWorkloadPlanner::isObserved);
+    boolean settled = areSetsCurrent && successors.isEmpty() && isSameRelease();
     var step =
         settled
             ? new AgentRollingUpdate(
@@ -168,7 +167,7 @@ final class AgentWorkloadPlanner {
         writes.add(pod.deletion());
       }
     }
-    if (settled) {
+    if (areSetsCurrent) {
       writes.addAll(missingPods(step.state(), passed));
     }
     return new OperatorReconcilePlan(
@@ -292,16 +291,15 @@ final class AgentWorkloadPlanner {
   }
 
   /**
-   * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. During an
-   * upgrade, Helm updates the DaemonSet first. The rolling update must wait for the Fabric, or it
-   * would replace the connector pods before the edge pods.
+   * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. With only
+   * the new DaemonSet, the connectors would be replaced before the edges. With only the new Fabric,
+   * the release would be verified before the authority runs it.
    */
   private boolean isSameRelease() {
     var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
-    var settings = cloud.at("/metadata/annotations").path("selvedge.io/node-settings").asText();
-    return agents.isMissingNode()
-        || (agents.asText().equals(workloads.image())
-            && settings.equals(workloads.nodeSettingsHash()));
+    var hash = workloads.authorityHash();
+    return (agents.isMissingNode() || agents.asText().equals(workloads.image()))
+        && (hash.isEmpty() || hash.equals(KubernetesObjectDiff.hashOf(cloud.at("/spec/template"))));
   }
 
   private static boolean isObserved(JsonNode set) {

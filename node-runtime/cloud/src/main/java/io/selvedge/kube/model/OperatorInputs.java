@@ -79,8 +79,9 @@ public record OperatorInputs(
       return selected.toString();
     }
 
-    String nodeSettingsHash() {
-      return spec.path("nodeSettingsHash").asText();
+    /** Returns the hash of the cloud pod of the same Helm release, or an empty string. */
+    String authorityHash() {
+      return spec.path("authorityHash").asText();
     }
 
     private static boolean matches(String required, @Nullable String value) {

@@ -198,6 +198,13 @@ final class RolloutNode {
     return !isBetweenPods() && !isRunning() && !failure().isEmpty();
   }
 
+  /** Returns whether this update has made the node return to its previous settings. */
+  boolean hasRejectedSettings() {
+    return update != null
+        && update.before() != NodeHealth.REVERTED
+        && health() == NodeHealth.REVERTED;
+  }
+
   /** A cloud node that is between two pods counts as a connector, because it may be one. */
   boolean isConnector() {
     return pod != null ? pod.isConnectorOrCloudPod() : !facts.edge();

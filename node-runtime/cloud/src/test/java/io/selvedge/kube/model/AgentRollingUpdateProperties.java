@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.model;
 
-import io.selvedge.intent.KubeObjects;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.model.FakeFleet.Host;
 import java.io.IOException;
 import java.util.List;
@@ -40,7 +40,8 @@ class AgentRollingUpdateProperties {
     install(seed);
     fleet.crashes = host -> host.image().equals("new");
     fleet.release("new");
-    runWithFaults(() -> assertThat(fleet.state().path("proven").asText()).startsWith("old"));
+    runWithFaults(() -> assertThat(hasPassed()).as(this::describe).isFalse());
+    assertThat(fleet.state().path("proven").asText()).startsWith("old");
     fleet.release("old");
     runWithFaults(() -> {});
     settle("old");
@@ -96,7 +97,9 @@ class AgentRollingUpdateProperties {
     settle("old");
   }
 
-  /** Waits for the operator's pod first, because only a running operator can hold a release back. */
+  /**
+   * Waits for the operator's pod first, because only a running operator can hold a release back.
+   */
   private void upgrade(String image) {
     var cloud = fleet.host("cloud");
     cloud.isOnline = true;

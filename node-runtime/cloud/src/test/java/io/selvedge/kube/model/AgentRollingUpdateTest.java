@@ -275,6 +275,16 @@ class AgentRollingUpdateTest {
   }
 
   @Test
+  void aRollbackReplacesACrashingPodAlthoughItsNeighborIsUnavailable() {
+    crash(deletions());
+    host("a1").release = "new";
+    host("a2").phase = Phase.WAITING;
+    assertStopped("a1");
+    release = "old";
+    assertThat(deletions()).isEqualTo("a1");
+  }
+
+  @Test
   void aRestartingConnectorWaitsForTheCanaryAndStopsTheRolloutIfItThenFails() {
     settings.put("maxFailed", 5);
     hosts.put("hub2", new Host());
@@ -318,6 +328,36 @@ class AgentRollingUpdateTest {
     canaries("a1");
     start(deletions()).health = NodeHealth.REVERTED;
     assertStopped("a1 (it has returned to its previous settings)");
+  }
+
+  @Test
+  void settingsThatNewLabelsSelectStopAProvenReleaseUntilTheLabelIsRemoved() {
+    release = "old";
+    settings.put("maxUnavailable", 1);
+    List.of("a1", "b1", "c1").forEach(name -> host(name).release = "unlabeled");
+    start(deletions()).health = NodeHealth.REVERTED;
+    assertStopped("a1 (it has returned to its previous settings)");
+
+    host("a1").release = "labeled";
+    assertThat(waves()).containsExactly("a1", "b1", "c1");
+  }
+
+  @Test
+  void aReleaseDoesNotPassWhileTheOnlyEdgeIsBetweenPods() {
+    hosts.keySet().retainAll(Set.of("a1", "hub"));
+    host("a1").phase = Phase.DELETED;
+    assertThat(deletions()).isEmpty();
+    assertThat(round().state().canaryPassed()).isFalse();
+
+    start("a1").release = "old";
+    assertThat(waves()).containsExactly("a1", "hub");
+  }
+
+  @Test
+  void aReleaseIsNotProvenWhileAnOutdatedConnectorSynchronizes() {
+    host("hub").health = NodeHealth.SYNCING;
+    assertThat(waves()).isNotEmpty().doesNotContain("hub");
+    assertThat(round().state().proven()).isEqualTo("old");
   }
 
   @Test

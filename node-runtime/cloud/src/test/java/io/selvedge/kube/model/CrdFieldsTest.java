@@ -63,7 +63,7 @@ class CrdFieldsTest {
           imagePullSecrets: [registry]
           arguments: { log-level: "5" }
           nodeSettings: [{ nodeSelector: { node-role.kubernetes.io/edge: "" }, settings: { dns.ttl: 5s } }]
-          nodeSettingsHash: abc
+          authorityHash: abc
           edges: Pods
           metrics: true
           rollout: { maxUnavailable: 2, maxFailed: 1, canary: { ring: first }, canarySeconds: 1 }
@@ -146,7 +146,7 @@ class CrdFieldsTest {
         PodTemplates.agent("cloud-agent", workloads),
         PodTemplates.agent(PodTemplates.CONNECTOR, workloads),
         workloads.usesBarePods(),
-        workloads.nodeSettingsHash(),
+        workloads.authorityHash(),
         workloads.rollout());
   }
 

@@ -81,6 +81,31 @@ class RolloutReportTest {
   }
 
   @Test
+  void doesNotVerifyFabricThatIsAppliedBeforeItsAuthority() throws IOException {
+    fleet.workloads.put("authorityHash", "two");
+    observe();
+    assertThat(reports).isEmpty();
+
+    rollOut("two");
+    assertThat(reports.getLast().verified()).isTrue();
+  }
+
+  @Test
+  void recreatesBarePodsWhileTheFabricLacksTheHelmRelease() throws IOException {
+    fleet.workloads.put("edges", "Pods").put("authorityHash", "one");
+    observe();
+    var accepted = fleet.workloads.deepCopy();
+    fleet.release("rejected");
+    fleet.workloads.setAll(accepted);
+
+    fleet.host("edge2").pods.clear();
+    observe();
+
+    assertThat(reports).isEmpty();
+    assertThat(fleet.host("edge2").image()).isEqualTo("one");
+  }
+
+  @Test
   void keepsFailureBetweenTwoCrashes() throws IOException {
     var healthy = reports.getLast();
     fleet.host("edge2").isRestarting = true;

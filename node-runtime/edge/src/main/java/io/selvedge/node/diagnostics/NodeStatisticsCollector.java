@@ -4,6 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -53,6 +54,9 @@ public final class NodeStatisticsCollector {
 
   private static final Duration MIN_REFRESH_AGE = Duration.ofSeconds(5);
 
+  /** Rare writes suffice, because the kernel's counters outlive the agent. */
+  private static final int SAVE_MINUTES = 30;
+
   private final NodeStatusRegistry status;
   private final SlidingWindowCounter bytes = new SlidingWindowCounter(Duration.ofDays(1));
   private final SlidingWindowCounter drops = new SlidingWindowCounter(Duration.ofMinutes(10));
@@ -75,11 +79,35 @@ public final class NodeStatisticsCollector {
     sender = transport;
   }
 
-  /** Reads the counters once a minute, until the thread is interrupted. */
-  public void sample() {
-    while (!Thread.currentThread().isInterrupted()) {
+  /**
+   * Reads the counters once a minute, until the thread is interrupted.
+   *
+   * @param file keeps the data volume across restarts of the agent
+   */
+  public void sample(Path file) {
+    synchronized (bytes) {
+      try {
+        bytes.restore(Files.readString(file));
+      } catch (IOException | NumberFormatException unreadable) {
+        LOG.debug("found no earlier data volume", unreadable);
+      }
+    }
+    for (long minute = 0; !Thread.currentThread().isInterrupted(); minute++) {
       var _ = measure();
+      if (minute % SAVE_MINUTES == 0) {
+        save(file);
+      }
       LockSupport.parkNanos(INTERVAL.toNanos());
+    }
+  }
+
+  private void save(Path file) {
+    synchronized (bytes) {
+      try {
+        AtomicFile.write(file, bytes.save());
+      } catch (IOException failed) {
+        LOG.debug("failed to save the data volume", failed);
+      }
     }
   }
 
@@ -202,7 +230,8 @@ public final class NodeStatisticsCollector {
     var link = status.link();
     synchronized (bytes) {
       try {
-        bytes.add(tunnelBytes(Files.readString(Path.of("/proc/net/dev"))), now);
+        bytes.add(
+            tunnelBytes(Files.readString(Path.of("/proc/net/dev"))), System.currentTimeMillis());
         if (!denied.isEmpty()) {
           drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
         }

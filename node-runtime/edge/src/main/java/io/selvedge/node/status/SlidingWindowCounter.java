@@ -4,6 +4,7 @@ package io.selvedge.node.status;
 
 import java.time.Duration;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** Sums up the growth of a counter during a recent period, to the minute. Not thread-safe. */
 public final class SlidingWindowCounter {
@@ -22,6 +23,23 @@ public final class SlidingWindowCounter {
     }
     last = counter;
     byMinute.headMap(nowMillis / 60_000 - period.toMinutes()).clear();
+  }
+
+  /** Returns the state for {@link #restore}. */
+  public String save() {
+    var text = new StringBuilder().append(last);
+    byMinute.forEach(
+        (minute, growth) -> text.append(' ').append(minute).append(' ').append(growth));
+    return text.toString();
+  }
+
+  /** Continues a saved sum. The next reading adds the growth since it was saved. */
+  public void restore(String saved) {
+    var numbers = Stream.of(saved.split(" ", -1)).mapToLong(Long::parseLong).toArray();
+    last = numbers[0];
+    for (int i = 2; i < numbers.length; i += 2) {
+      byMinute.put(numbers[i - 1], numbers[i]);
+    }
   }
 
   public long sum() {

@@ -105,6 +105,21 @@ class NodeStatisticsCollectorTest {
     assertThat(sum.sum()).isEqualTo(3);
   }
 
+  @Test
+  void continuesTheSumAfterARestart() {
+    var before = new SlidingWindowCounter(Duration.ofMinutes(10));
+    before.add(500, 0);
+    before.add(510, 60_000);
+
+    var after = new SlidingWindowCounter(Duration.ofMinutes(10));
+    after.restore(before.save());
+    after.add(513, 300_000);
+    assertThat(after.sum()).isEqualTo(13);
+
+    after.add(513, 720_000);
+    assertThat(after.sum()).isEqualTo(3);
+  }
+
   private NodeStatistics statistics() {
     return Objects.requireNonNull(cloud.all(fabric.view()).nodes().get("node1"));
   }
