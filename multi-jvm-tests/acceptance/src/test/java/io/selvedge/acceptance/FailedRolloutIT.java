@@ -18,7 +18,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
@@ -115,37 +114,27 @@ class FailedRolloutIT {
     }
   }
 
-  /** The image works on edges, so the canary passes. */
+  /** The image works on edges. The connector that never finishes its restart gets it first. */
   @Test
   @Order(2)
   void brokenConnectorImageSparesTheLastWorkingConnector() throws Exception {
     var before = images();
-    var connectors = Map.of("cloud1", pod("cloud1"), "cloud3", pod("cloud3"));
+    var working = pod("cloud1");
     try (var traffic = new FleetTraffic(lab(), PODS)) {
       var restarting = restartAgentAndSuspendIt("cloud3");
-      CompletableFuture<Void> upgrade;
       try {
-        upgrade =
-            CompletableFuture.runAsync(
-                () -> helmUpgradeFails("--set agent.image.tag=crashing-connector"));
-        eventually(() -> assertThat(changedSince(before)).containsKeys("edge1", "edge2"));
-        awaitReady("edge2");
-        await()
-            .during(Duration.ofSeconds(20))
-            .atMost(TIMEOUT)
-            .until(() -> pod("cloud1").equals(connectors.get("cloud1")));
+        helmUpgradeFails("--set agent.image.tag=crashing-connector");
       } finally {
         ProcessRunner.run(List.of("kill", "-CONT", Long.toString(restarting)), "");
       }
-      upgrade.get();
 
-      var replaced =
-          connectors.keySet().stream().filter(node -> !pod(node).equals(connectors.get(node)));
-      var broken = assertThat(replaced).singleElement().actual();
-      assertRolloutStoppedAt(broken);
+      assertRolloutStoppedAt("cloud3");
       assertThat(commands().selvedge("rollout", 1))
           .contains("this release is broken", "selvedge rollback");
-      assertThat(changedSince(before)).containsOnlyKeys("edge1", "edge2", broken);
+      assertThat(pod("cloud1")).isEqualTo(working);
+      assertThat(changedSince(before))
+          .containsKeys("edge1", "cloud3")
+          .doesNotContainKeys("cloud1", "cloud2");
 
       rollBackTo(before);
       traffic.assertUninterrupted(PROGRESS);

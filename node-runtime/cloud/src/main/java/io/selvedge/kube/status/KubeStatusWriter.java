@@ -288,6 +288,8 @@ public final class KubeStatusWriter
       return pollBackoff.max();
     }
     polledHealthVersion = healthVersion();
+    // A report that arrives during the poll would stall a Fabric that the poll still finds healthy.
+    var report = rollout;
     var answer = nodes.diagnostics().apply(new DiagnosticsRequest.Checks(null));
     var poll = answer.replyIfOk(FabricHealth.class).orElse(null);
     var snapshot = Map.copyOf(objects);
@@ -296,7 +298,7 @@ public final class KubeStatusWriter
             intent.withRejections(rejections).withNodeWarnings(nodeWarnings),
             snapshot.keySet(),
             poll,
-            rollout);
+            report);
     var found =
         debouncer.dueChanges(
             snapshot.values(),
