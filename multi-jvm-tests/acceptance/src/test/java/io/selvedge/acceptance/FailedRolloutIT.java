@@ -106,6 +106,8 @@ class FailedRolloutIT {
       assertThat(changedSince(before)).containsOnlyKeys("edge1");
 
       recreatePods("edge2", "cloud2");
+      // The restarted operator reports again after its first round.
+      eventually(() -> assertThat(sh("! kubectl selvedge doctor")).contains("rollout"));
       assertThat(changedSince(before)).containsOnlyKeys("edge1");
       assertRolloutStoppedAt("edge1");
 
