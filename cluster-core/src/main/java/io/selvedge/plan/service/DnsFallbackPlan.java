@@ -129,7 +129,10 @@ public record DnsFallbackPlan(
   /** Returns the peers of a node that are not edges. */
   public static Stream<RecordSubjectId> cloudPeers(TrustedFabricView view, NodeNetworkPlan plan) {
     return plan.peers().keySet().stream()
-        .filter(node -> view.nodeGrant(node) instanceof NodeGrant grant && !grant.isEdge());
+        .filter(node -> {
+          var grant = view.nodeGrant(node);
+          return grant != null && !grant.isEdge();
+        });
   }
 
   /**

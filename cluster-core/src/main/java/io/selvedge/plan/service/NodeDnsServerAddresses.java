@@ -8,6 +8,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.service.TrustedServices;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +87,7 @@ public record NodeDnsServerAddresses(
 
   /** Returns the addresses of the ready endpoints of the Service {@code kube-dns}. */
   static Stream<IpAddress> readyClusterDnsPods(ServiceDnsSnapshot facts) {
-    return Stream.ofNullable(dnsService(facts.services(), List.of()))
+    return Optional.ofNullable(dnsService(facts.services(), List.of())).stream()
         .flatMap(service -> service.pods().stream())
         .filter(pod -> pod.attributes().condition() == ServiceSpec.EndpointCondition.READY)
         .flatMap(pod -> Stream.ofNullable(pod.address()));

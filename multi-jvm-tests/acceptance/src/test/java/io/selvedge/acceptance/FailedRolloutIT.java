@@ -215,10 +215,9 @@ class FailedRolloutIT {
 
     sh(removeLabel);
     var approve = "selvedge approve edge2 --role authority";
-    eventually(
-        () ->
-            assertThat(sh("kubectl selvedge doctor || true"))
-                .contains("the labels of node edge2 request the role authority", approve));
+    eventually(() ->
+        assertThat(sh("kubectl selvedge doctor || true"))
+            .contains("the labels of node edge2 request the role authority", approve));
     await()
         .during(Duration.ofSeconds(10))
         .atMost(TIMEOUT)
@@ -236,8 +235,9 @@ class FailedRolloutIT {
   }
 
   private static String grantedRoles(String node) {
-    return sh("kubectl selvedge get nodes -o json | jq -j '.items[] | select(.name == \"%s\").roles | join(\",\")'"
-        .formatted(node));
+    return sh(
+        "kubectl selvedge get enrollments -o json | jq -j '.items[] | select(.name == \"%s\").live.roles | join(\",\")'"
+            .formatted(node));
   }
 
   @Test

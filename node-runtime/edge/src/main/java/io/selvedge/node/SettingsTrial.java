@@ -108,6 +108,12 @@ public final class SettingsTrial {
     return reverts < MAX_REVERTS && uptimeSeconds > RETRY_SECONDS && restartIn(Stage.FIRST_TRY);
   }
 
+  public String restartReason() {
+    return isTrying()
+        ? "the new nodeSettings reach no connector, so the node returns to the previous settings"
+        : "the node tries the new nodeSettings again";
+  }
+
   private boolean isTrying() {
     return stage == Stage.FIRST_TRY || stage == Stage.SECOND_TRY;
   }

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Plays the starts of an agent, whose settings are recognizable by their {@code interface}. */
 class SettingsTrialTest {
-  private static final LongPredicate ONLINE = second -> second > 4;
-  private static final LongPredicate OFFLINE = _ -> false;
+  private static final LongPredicate ONLINE = connectedAfter(4);
+  private static final LongPredicate OFFLINE = connectedAfter(Long.MAX_VALUE);
   private static final long NEVER = -1;
 
   @TempDir private Path directory = Path.of("");
@@ -105,5 +105,9 @@ class SettingsTrialTest {
       }
     }
     return NEVER;
+  }
+
+  private static LongPredicate connectedAfter(long seconds) {
+    return second -> second > seconds;
   }
 }

@@ -108,7 +108,7 @@ public record AgentPod(
             "exited with code %d: %s"
                 .formatted(
                     terminated.path("exitCode").asInt(),
-                    terminated.path("message").asText().strip().replaceAll("\\s*\\R\\s*", " | "));
+                    lastOutput(terminated.path("message").asText()));
       } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
         message = reason + ": " + status.at("/state/waiting/message").asText();
       }
@@ -119,6 +119,12 @@ public record AgentPod(
       }
     }
     return new ContainerFailure("", 0);
+  }
+
+  /** Returns what follows the last routine line of a log, as one line. */
+  private static String lastOutput(String log) {
+    var cause = log.replaceFirst("(?s)^.*\\dZ (DEBUG|INFO|WARN) [^\\n]*", "");
+    return cause.replaceAll("\\S+\\dZ ERROR \\S+ ", "").strip().replaceAll("\\s*\\R\\s*", " | ");
   }
 
   private static Phase phase(JsonNode pod) {

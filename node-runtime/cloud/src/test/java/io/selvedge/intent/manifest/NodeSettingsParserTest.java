@@ -87,8 +87,9 @@ class NodeSettingsParserTest {
           serviceCIDRs: [10.96.0.0/16]
           connectors: [{ node: cloud1, publicAddresses: [203.0.113.2] }]
           workloads: { image: agent, nodeSettings: [%s] }
-        """;
-    return ManifestReader.read("fabric.yaml", fabric.formatted(entries), true).rejections().stream()
+        """
+            .formatted(entries);
+    return ManifestReader.read("fabric.yaml", fabric, true).rejections().stream()
         .map(each -> each.error().toString())
         .toList();
   }

@@ -22,4 +22,23 @@ class AgentPodTest {
     assertThat(AgentPod.of(pod).failure())
         .isEqualTo("exited with code 1: " + cause + " | no  JVM | A fatal exception has occurred");
   }
+
+  @Test
+  void omitsTheRoutineLogLinesBeforeACrash() {
+    var pod = new ObjectMapper().createObjectNode();
+    pod.withObject("/status")
+        .withArray("containerStatuses")
+        .addObject()
+        .withObject("/lastState/terminated")
+        .put("exitCode", 70)
+        .put(
+            "message",
+            """
+            end of a line that the kubelet has cut
+            2027-01-05T08:14:38.638Z INFO  i.s.n.p.TunnelPathController updating path routes
+            2027-01-05T08:14:39.001Z ERROR i.s.n.Watchdog components are hung
+            """);
+
+    assertThat(AgentPod.of(pod).failure()).isEqualTo("exited with code 70: components are hung");
+  }
 }

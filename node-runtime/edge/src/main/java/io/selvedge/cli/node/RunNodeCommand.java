@@ -109,7 +109,7 @@ public final class RunNodeCommand extends CliCommand {
         node.checkFiles();
         heap.trimIfGrown();
         if (node.needsRestart(trial, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start))) {
-          Watchdog.halt("switching between the new and the previous nodeSettings", null);
+          Watchdog.halt(trial.restartReason(), null);
         }
       }
       if (shutdownHook.getState() == Thread.State.NEW) {
