@@ -16,15 +16,26 @@ cluster:
   zone: ""
   region: ""
   # Required. The Node that terminates the edges' tunnels and runs the authority. It needs the label
-  # `node-role.kubernetes.io/connector`. A replacement host must have the same Node name.
+  # `node-role.kubernetes.io/connector`.
   connectorNode: ""
   # A cloud Node that runs the authority and the operator instead of the connector. It needs the label
   # `node-role.kubernetes.io/selvedge-authority`, and the connectors' label needs the value `agent`.
-  # An upgrade cannot set or clear it. See docs/how-to/install.md.
+  # An upgrade cannot clear it. See docs/how-to/install.md.
   authorityNode: ""
-  # Further Nodes that run the authority, for high availability. They need the label
-  # `node-role.kubernetes.io/selvedge-authority` and an invitation.
+  # Two or more further Nodes that run the authority. They need the label
+  # `node-role.kubernetes.io/selvedge-authority`, and `databaseSecret`. See docs/how-to/high-availability.md.
   moreAuthorityNodes: []
+  # A Secret in the namespace `selvedge` with the `uri` of a PostgreSQL database, and optionally `username`,
+  # `password` and `ca.crt`. If empty, the authority uses its embedded database.
+  databaseSecret: ""
+  # Another Secret from which to take `ca.crt`, the CA certificate of the database.
+  databaseCASecret: ""
+  # The DNS policy of the pods that use the database. `Default` uses the host's DNS servers, which
+  # do not know Service names, but do not depend on CoreDNS.
+  databaseDNSPolicy: ClusterFirstWithHostNet
+  # Allows an upgrade that replaces all authority nodes. Set it to the first new one, on which you then
+  # restore a backup.
+  restoreNode: ""
   # The days for which the audit log retains the reports of nodes and the versions of Services.
   # `0` retains everything.
   auditRetentionDays: 400

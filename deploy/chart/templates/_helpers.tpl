@@ -9,8 +9,60 @@
 {{- define "selvedge.cloudImage" }}{{ include "selvedge.image" (list . "selvedge-cloud" .Values.connector.image) }}{{ end }}
 {{- define "selvedge.strongswanImage" }}{{ include "selvedge.image" (list . "selvedge-strongswan" .Values.strongswan.image) }}{{ end }}
 
-{{/* Returns the name of the Node that runs the authority and the operator. */}}
+{{/* Returns the name of the first Node that runs the authority and the operator. */}}
 {{- define "selvedge.authorityNode" }}{{ .Values.cluster.authorityNode | default .Values.cluster.connectorNode }}{{ end }}
+
+{{/* Returns the names of all authority nodes, separated by commas. */}}
+{{- define "selvedge.authorityNodes" -}}
+{{ prepend (.Values.cluster.moreAuthorityNodes | default list) (include "selvedge.authorityNode" .) | join "," }}
+{{- end }}
+
+{{/* Returns node selector terms that match the authority nodes by name, as YAML. */}}
+{{- define "selvedge.authorityTerms" -}}
+{{- range include "selvedge.authorityNodes" . | splitList "," }}
+- matchFields: [{ key: metadata.name, operator: In, values: [{{ quote . }}] }]
+{{- end }}
+{{- end }}
+
+{{/*
+Returns the fields that place a hook's pod on an authority node, as YAML. Takes a list of the root
+context and the preferred Node. If that Node is unreachable, the scheduler chooses another one.
+*/}}
+{{- define "selvedge.hookPlacement" -}}
+{{- $root := index . 0 }}{{ $node := index . 1 }}
+{{- if $root.Values.cluster.moreAuthorityNodes -}}
+affinity:
+  nodeAffinity:
+    requiredDuringSchedulingIgnoredDuringExecution:
+      nodeSelectorTerms: {{ include "selvedge.authorityTerms" $root | fromYamlArray | toJson }}
+    preferredDuringSchedulingIgnoredDuringExecution:
+    - { weight: 100, preference: { matchFields: [{ key: metadata.name, operator: In, values: [{{ quote $node }}] }] } }
+tolerations:
+- { operator: Exists, effect: NoSchedule }
+- { operator: Exists, effect: PreferNoSchedule }
+- { key: CriticalAddonsOnly, operator: Exists }
+- { key: node.kubernetes.io/not-ready, operator: Exists } # a Node that has no CNI yet
+- { key: node.kubernetes.io/unreachable, value: never } # matches no taint, and replaces the default toleration
+{{- else -}}
+nodeName: {{ quote $node }}
+tolerations: [{ operator: Exists }]
+{{- end }}
+{{- end }}
+
+{{/* Returns the environment variable, mount and volume with which a pod reaches the database, as YAML. */}}
+{{- define "selvedge.database" -}}
+dnsPolicy: {{ .Values.cluster.databaseDNSPolicy | default "ClusterFirstWithHostNet" }}
+env: { name: SELVEDGE_DATABASE, value: /var/run/secrets/selvedge-database }
+mount: { name: database, mountPath: /var/run/secrets/selvedge-database, readOnly: true }
+volume:
+  name: database
+  projected:
+    sources:
+    - secret: { name: {{ quote .Values.cluster.databaseSecret }} }
+    {{- with .Values.cluster.databaseCASecret }}
+    - secret: { name: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] }
+    {{- end }}
+{{- end }}
 
 {{/* Returns the security context of a container that needs no privilege, as YAML. */}}
 {{- define "selvedge.restricted" -}}

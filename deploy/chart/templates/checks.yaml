@@ -14,9 +14,18 @@
 {{- if and (not $cluster.connectorPublicAddresses) (or (ne ($cluster.role | default "host") "member") $cluster.authorityNode $cluster.moreConnectors) }}
 {{- $errors = append $errors "cluster.connectorPublicAddresses is missing: set it to the addresses at which edges reach the connector, such as [203.0.113.9]. Only a member with a single node needs none" }}
 {{- end }}
-{{- with $cluster.authorityNode }}{{ range prepend ($cluster.moreConnectors | default list) (dict "node" $cluster.connectorNode) }}{{ if eq .node $cluster.authorityNode }}
-{{- $errors = append $errors (printf "cluster.authorityNode is the connector %s: choose a cloud Node that is not reachable from the Internet" .node) }}
+{{- $authorities := include "selvedge.authorityNodes" . | splitList "," }}
+{{- if $cluster.authorityNode }}{{ range prepend ($cluster.moreConnectors | default list) (dict "node" $cluster.connectorNode) }}{{ if has .node $authorities }}
+{{- $errors = append $errors (printf "%s the connector %s: choose a cloud Node that is not reachable from the Internet" (ternary "cluster.authorityNode is" "cluster.moreAuthorityNodes contains" (eq .node $cluster.authorityNode)) .node) }}
 {{- end }}{{ end }}{{ end }}
+{{- if ne (len $authorities) (len (uniq $authorities)) }}
+{{- $errors = append $errors (printf "the authority nodes %s contain a Node twice: remove it from cluster.moreAuthorityNodes" (join ", " $authorities)) }}
+{{- else if eq (len $authorities) 2 }}
+{{- $errors = append $errors "two authority nodes are not highly available, because one of two is not a majority: add a third to cluster.moreAuthorityNodes, or use only one" }}
+{{- end }}
+{{- if and (or $cluster.moreAuthorityNodes $cluster.databaseCASecret) (not $cluster.databaseSecret) }}
+{{- $errors = append $errors (printf "cluster.databaseSecret is missing: cluster.%s needs a Secret with the URI of a PostgreSQL database; see docs/how-to/high-availability.md" (ternary "databaseCASecret" "moreAuthorityNodes" (empty $cluster.moreAuthorityNodes))) }}
+{{- end }}
 {{- if eq (.Values.profile | default "") "production" }}
 {{- if not $cluster.authorityNode }}
 {{- $errors = append $errors "cluster.authorityNode is missing: the production profile runs the authority on a cloud Node that is not a connector" }}

@@ -29,11 +29,10 @@ spec:
   activeDeadlineSeconds: 180
   template:
     spec:
-      nodeName: {{ include "selvedge.authorityNode" . | quote }}
+      {{- include "selvedge.hookPlacement" (list . (include "selvedge.authorityNode" .)) | nindent 6 }}
       hostNetwork: true
       restartPolicy: OnFailure
       serviceAccountName: clean-nodes
-      tolerations: [{ operator: Exists }]
       imagePullSecrets: [{{ range .Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
       containers:
       - name: clean-nodes

@@ -9,10 +9,7 @@
 
 {{- /* Selects the Nodes only by name. This pod's token has the operator's permissions, so no label may bring it to another host. */}}
 {{- $roles := $pod.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution }}
-{{- $named := list }}
-{{- range prepend (.Values.cluster.moreAuthorityNodes | default list) (include "selvedge.authorityNode" .) }}
-{{- $named = append $named (dict "matchFields" (list (dict "key" "metadata.name" "operator" "In" "values" (list .)))) }}
-{{- end }}
+{{- $named := include "selvedge.authorityTerms" . | fromYamlArray }}
 {{- $_ = set $roles "nodeSelectorTerms" $named }}
 
 {{- $settings := printf
@@ -38,18 +35,26 @@
 {{- range .Values.nodeSettings }}{{ if or (not .nodeSelector) (deepEqual .nodeSelector $role) }}{{ $selected = append $selected .settings }}{{ end }}{{ end }}
 {{- with $selected }}{{ $env = append $env (dict "name" "SELVEDGE_NODE_SETTINGS" "value" (toJson .)) }}{{ end }}
 {{- $env = concat $env (include "selvedge.apiServerEnv" . | fromYamlArray) }}
+{{- if .Values.cluster.databaseSecret }}
+{{- $database := include "selvedge.database" . | fromYaml }}
+{{- $env = append $env $database.env }}
+{{- $_ = set $node "volumeMounts" (append $node.volumeMounts $database.mount) }}
+{{- $_ = set $pod "volumes" (append $pod.volumes $database.volume) }}
+{{- $_ = set $pod "dnsPolicy" $database.dnsPolicy }}
+{{- end }}
 {{- $_ = set $node "env" $env }}
 
-{{- /* The operator replaces pods with a different hash once the Fabric specifies this hash and this release's agent image. */}}
-{{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (toJson $pod | sha256sum | trunc 12)) }}
+{{- /* The operator replaces pods with a different hash once the Fabric specifies this hash and this release's agent image.
+Adding or removing an authority node does not restart the others. */}}
+{{- $_ = set $set.spec.template.metadata "annotations" (dict "selvedge.io/hash" (omit $pod "affinity" | toJson | sha256sum | trunc 12)) }}
 {{- $_ = set $set.metadata "annotations" (dict "selvedge.io/agents" (include "selvedge.edgeImage" .)) }}
 {{ toYaml $set }}
 ---
-# Prevents a drain or the descheduler from evicting the only authority.
+# Prevents a drain or the descheduler from evicting the only authority, or a second one of several.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: cloud, namespace: selvedge }
 spec:
-  minAvailable: 1
+  minAvailable: {{ sub (len $named) 1 | max 1 }}
   selector:
     matchLabels: { app.kubernetes.io/name: selvedge, app.kubernetes.io/component: cloud }

@@ -1,26 +1,32 @@
 {{- if .Values.console.viewers }}
-# Gives viewers the read-only console. They may forward the ports of only this pod, which has its own
-# network and relays to the console's sockets. The ports of the pod cloud would be those of its host.
+{{- $pods := list }}
+{{- range $index, $node := include "selvedge.authorityNodes" . | splitList "," }}
+{{- $name := print "console" ($index | default "") }}
+{{- $pods = append $pods (print $name "-0") }}
+{{- $labels := dict "app.kubernetes.io/name" (print "selvedge-" $name) }}
+# Gives viewers the read-only console. They may forward the ports of only these pods, which have their own
+# network and relay to the console's sockets. The ports of the pod cloud would be those of its host.
+# Each authority node has its own StatefulSet, so that a failed node does not block the update of the others.
 apiVersion: apps/v1
 kind: StatefulSet # for the fixed pod name in the Role
-metadata: { name: console, namespace: selvedge }
+metadata: { name: {{ $name }}, namespace: selvedge }
 spec:
   serviceName: console
   podManagementPolicy: Parallel # replaces a pod that never became ready
   selector:
-    matchLabels: { app.kubernetes.io/name: selvedge-console }
+    matchLabels: {{ toJson $labels }}
   template:
     metadata:
-      labels: { app.kubernetes.io/name: selvedge-console }
+      labels: {{ toJson $labels }}
     spec:
-      nodeName: {{ include "selvedge.authorityNode" . | quote }}
+      nodeName: {{ quote $node }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       tolerations: [{ operator: Exists }]
-      imagePullSecrets: [{{ range .Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
+      imagePullSecrets: [{{ range $.Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
       containers:
       - name: relay
-        image: {{ include "selvedge.cloudImage" . | quote }}
+        image: {{ include "selvedge.cloudImage" $ | quote }}
         imagePullPolicy: IfNotPresent
         command: [/usr/lib/selvedge/java/bin/java, -Xmx16m, -XX:+UseSerialGC, -XX:TieredStopAtLevel=1, -XX:-UsePerfData,
           -cp, /usr/lib/selvedge/dist/cloud.jar, io.selvedge.console.ConsoleSocketProxy, /sockets]
@@ -32,17 +38,18 @@ spec:
         volumeMounts: [{ name: sockets, mountPath: /sockets, readOnly: true }]
       volumes: [{ name: sockets, hostPath: { path: /run/selvedge/console, type: DirectoryOrCreate } }]
 ---
+{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: selvedge-console-viewer, namespace: selvedge }
 rules:
 - apiGroups: [""]
   resources: [pods]
-  resourceNames: [console-0]
+  resourceNames: {{ toJson $pods }}
   verbs: [get]
 - apiGroups: [""]
   resources: [pods/portforward]
-  resourceNames: [console-0]
+  resourceNames: {{ toJson $pods }}
   verbs: [get, create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -12,6 +12,7 @@ metadata:
   {{- $annotations := dict }}
   {{- if eq ($cluster.role | default "host") "member" }}{{ $_ := set $annotations "selvedge.io/cluster-token-secret" "cluster-token" }}{{ end }}
   {{- with $cluster.authorityNode }}{{ $_ := set $annotations "selvedge.io/authority-node" . }}{{ end }}
+  {{- with $cluster.moreAuthorityNodes }}{{ $_ := set $annotations "selvedge.io/more-authority-nodes" (join "," .) }}{{ end }}
   {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}

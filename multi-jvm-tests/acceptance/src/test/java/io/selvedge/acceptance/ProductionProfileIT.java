@@ -82,7 +82,7 @@ class ProductionProfileIT {
     assertThatThrownBy(() -> sh(UPGRADE + "--set profile=,cluster.authorityNode="))
         .hasMessageContaining("try-images");
     assertThat(sh("kubectl -n selvedge logs try-images -c layout 2>&1"))
-        .contains("cannot set or clear cluster.authorityNode");
+        .contains("cannot clear cluster.authorityNode");
     sh(UPGRADE + "--set image.tag=next");
     sh("kubectl selvedge rollout");
     assertThat(

@@ -163,6 +163,10 @@ class ChartIT {
           profile=production,cluster.authorityNode=cloud2 | certificates must expire
           profile=production,admission=false | needs the admission policies
           cluster.authorityNode=cloud1       | is the connector cloud1
+          cluster.moreAuthorityNodes={b}     | one of two is not a majority
+          cluster.moreAuthorityNodes={b,c}   | cluster.databaseSecret is missing
+          cluster.moreAuthorityNodes={b,cloud1} | contain a Node twice
+          cluster.authorityNode=a,cluster.moreAuthorityNodes={b,cloud1} | contains the connector cloud1
           agent.image.digest=0123            | does not match pattern
           image.tag=20260101                 | want string
           strongswan.image.tag=5.9.9         | refers to a FabEdge image
@@ -186,7 +190,9 @@ class ChartIT {
           "--kubeconfig=" + cluster.kubeconfig(),
           "--create-namespace",
           "--values=%s/profiles/production.yaml".formatted(CHART),
-          "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel,cluster.moreAuthorityNodes={cloud5}",
+          "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel,cluster.moreAuthorityNodes={cloud5,cloud6}",
+"--set=cluster.databaseSecret=db",
+"--no-hooks",
           REQUIRED_VALUES,
           CIDR_VALUES);
       cluster.apply(

@@ -137,7 +137,7 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
     commit((production ? VALUES : VALUES + SEPARATE) + "  region: north\n");
     eventually(() ->
         assertThat(application("{.status.operationState}"))
-            .contains("cannot set or clear cluster.authorityNode"));
+            .contains(production ? "cannot clear cluster.authorityNode" : "cannot replace all"));
     assertThat(get("fabric/beijing", "{.spec.region}")).isEmpty();
   }
 
