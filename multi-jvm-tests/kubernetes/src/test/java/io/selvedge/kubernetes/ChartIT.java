@@ -191,8 +191,8 @@ class ChartIT {
           "--create-namespace",
           "--values=%s/profiles/production.yaml".formatted(CHART),
           "--set=cluster.authorityNode=cloud2,cluster.cniType=flannel,cluster.moreAuthorityNodes={cloud5,cloud6}",
-"--set=cluster.databaseSecret=db",
-"--no-hooks",
+          "--set=cluster.databaseSecret=db",
+          "--no-hooks",
           REQUIRED_VALUES,
           CIDR_VALUES);
       cluster.apply(
