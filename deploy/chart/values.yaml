@@ -203,6 +203,14 @@ globalServices:
 # Selvedge's other labels and annotations, and limit the connector's write access.
 admission: true
 
+backup:
+  # The cron schedule of backups, such as `0 3 * * *`. If empty, no backup is scheduled.
+  schedule: ""
+  # The volume that stores the backups, such as `{ persistentVolumeClaim: { claimName: backups } }`.
+  volume: {}
+  # The number of backups to keep.
+  keep: 14
+
 console:
   # The users and groups that may open the read-only console without any other permission, such as
   # `[{ kind: Group, name: help-desk }]`.

@@ -153,3 +153,29 @@ tests:
         summary: "rollouts/edge:2 has stopped"
         description: Run 'selvedge doctor' to see the failed nodes. Repair them, or run 'selvedge rollback'.
   - { alertname: SelvedgeRolloutStopped, eval_time: 22m }
+- interval: 5m # a backup after one hour, a failover after ten, and the next backup after thirty
+  input_series:
+  - { series: 'selvedge_backup_last_success_timestamp_seconds{instance="cloud1"}', values: 0x11 3600x107 stale }
+  - { series: 'selvedge_backup_last_success_timestamp_seconds{instance="cloud2"}', values: _x120 3600x239 108000x24 }
+  alert_rule_test:
+  - { alertname: SelvedgeBackupTooOld, eval_time: 26h50m }
+  - alertname: SelvedgeBackupTooOld
+    eval_time: 27h10m
+    exp_alerts:
+    - exp_labels: { severity: warning, instance: cloud2 }
+      exp_annotations:
+        summary: The authority on cloud2 has not been backed up for more than a day
+        description: Run 'selvedge backup FILE', and check the schedule with 'kubectl -n selvedge get cronjobs,jobs'.
+  - { alertname: SelvedgeBackupTooOld, eval_time: 30h10m }
+- interval: 5m # a fabric that is installed after thirty hours, and never backed up
+  input_series:
+  - { series: 'selvedge_backup_last_success_timestamp_seconds{instance="cloud1"}', values: _x360 0x320 }
+  alert_rule_test:
+  - { alertname: SelvedgeBackupTooOld, eval_time: 54h }
+  - alertname: SelvedgeBackupTooOld
+    eval_time: 55h10m
+    exp_alerts:
+    - exp_labels: { severity: warning, instance: cloud1 }
+      exp_annotations:
+        summary: The authority on cloud1 has not been backed up for more than a day
+        description: Run 'selvedge backup FILE', and check the schedule with 'kubectl -n selvedge get cronjobs,jobs'.

@@ -93,6 +93,17 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot read the desired state"
       description: The previous desired state remains in effect, so changes and deletions are not applied. Run 'selvedge doctor' to see the cause.
+  - alert: SelvedgeBackupTooOld
+    # A fabric without any backup has a day to take the first one.
+    expr: >-
+      time() - selvedge_backup_last_success_timestamp_seconds > 25 * 3600
+      and on (instance) (selvedge_backup_last_success_timestamp_seconds > 0
+      or last_over_time(selvedge_backup_last_success_timestamp_seconds[1d] offset 1d))
+    for: 1h
+    labels: { severity: warning }
+    annotations:
+      summary: "The authority on {{ $labels.instance }} has not been backed up for more than a day"
+      description: Run 'selvedge backup FILE', and check the schedule with 'kubectl -n selvedge get cronjobs,jobs'.
   - alert: SelvedgeClearTextStopped
     expr: rate(selvedge_filter_dropped_packets_total{reason="clear"}[2m]) > 0
     for: 5m

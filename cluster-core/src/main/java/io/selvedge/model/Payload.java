@@ -261,7 +261,7 @@ public sealed interface Payload
   }
 
   /**
-   * Permanently revokes a record key. A revocation never expires and cannot be undone.
+   * Permanently revokes a record key. A revocation never expires, and its writer cannot undo it.
    *
    * @param holder the node that was removed together with the key; null if no node was removed
    */
@@ -275,6 +275,12 @@ public sealed interface Payload
      */
     public record RevokedKeyOwner(
         RecordSubjectId node, String name, IpAddress fabricAddress, IkeKey ikeKey) {}
+
+    /**
+     * The reason with which the root revokes a stolen authority key. As in OpenPGP's hard
+     * revocation, nothing that the key has signed remains valid, not even its revocations.
+     */
+    public static final String KEY_COMPROMISE = "keyCompromise";
 
     public Revocation(RecordPublicKey revoked, String reason) {
       this(revoked, reason, null);

@@ -28,6 +28,11 @@ public record RecordKeyPair(PrivateKey privateKey, RecordPublicKey recordKey) {
     }
   }
 
+  /** Returns the key pair for a secret of 32 bytes. */
+  public static RecordKeyPair fromSeed(Bytes seed) {
+    return generate(new FixedSeed(seed.toArray()));
+  }
+
   public static RecordKeyPair fromPem(String pem) {
     var key = Pkcs8.fromPem(pem, ALGORITHM);
     if (!(key instanceof EdECPrivateKey edwards)) {

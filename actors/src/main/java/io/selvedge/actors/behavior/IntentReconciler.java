@@ -135,6 +135,16 @@ public final class IntentReconciler {
   }
 
   /**
+   * Starts a new epoch if the authority's key was replaced, so that the next reconciliation signs
+   * all records again.
+   */
+  public void adoptKey() throws NoReplyException, InterruptedException {
+    await(
+        entities.send(
+            new CommandEnvelope(cluster, new FabricCommand.RecoverLostRecords(List.of()))));
+  }
+
+  /**
    * Makes the next reconciliation resend all commands, including acknowledged commands. Call this
    * method some time after a command has timed out. That command may still arrive late and
    * overwrite newer desired state, which resending restores.

@@ -191,7 +191,18 @@ public final class FabricEntity
     if (builder.state() instanceof Initialized initialized && initialized.published().isStale()) {
       builder.emit(new EpochStarted(initialized.published().recoveredEpoch() + 1));
     }
+    if (builder.state() instanceof Initialized initialized
+        && hasReplacedKey(initialized.published())) {
+      builder.emit(new EpochStarted(initialized.published().epoch() + 1));
+    }
     return FabricRecordPublisher.republishSettings(signer, builder).build();
+  }
+
+  /** Returns whether another key has signed in this epoch, so that all records are outdated. */
+  private boolean hasReplacedKey(PublishedRecordVersions published) {
+    return published.all().stream()
+        .anyMatch(record ->
+            record.version().epoch() == published.epoch() && !record.writer().equals(signer.key()));
   }
 
   private static void recover(

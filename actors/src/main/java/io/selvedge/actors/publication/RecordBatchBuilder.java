@@ -117,6 +117,13 @@ public final class RecordBatchBuilder {
     if (published.isStale()) {
       return List.of();
     }
+    for (var record : published.all()) {
+      // The revocations of a replaced key may become invalid.
+      if (!record.writer().equals(signer.key())
+          && record.decodePayload() instanceof Revocation revocation) {
+        sign(record.scope(), record.subject(), 0, revocation);
+      }
+    }
     if (scope != null) {
       publishRoster(scope);
     }
@@ -192,7 +199,9 @@ public final class RecordBatchBuilder {
   }
 
   private boolean isCurrent(@Nullable SignedRecord record) {
-    return record != null && record.version().epoch() == published.epoch();
+    return record != null
+        && record.version().epoch() == published.epoch()
+        && record.writer().equals(signer.key());
   }
 
   private void sign(

@@ -24,13 +24,18 @@ import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.ClusterSetIntent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.replication.record.RecordSigner;
 import java.lang.management.ManagementFactory;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -67,6 +72,36 @@ class IntentReconcilerTest {
     reconciler.reconcile(ReconcilerFixtures.desiredState(FABRIC));
 
     assertThat(entities.recipients).extracting(EntityId::kind).containsOnly(EntityKind.FABRIC);
+  }
+
+  @Test
+  void replacedKeySignsAllRecordsAndRevocationsAgainOnce() throws Exception {
+    reconciler.reconcile(ReconcilerFixtures.desiredState(FabricFixture.of(0, 1, 2, 3, 9)));
+    var desired = withServices("till-a");
+    reconciler.reconcile(desired);
+    var before = reconciler.published();
+    assertThat(ReconcilerFixtures.payloads(before, Payload.Revocation.class)).hasSize(1);
+    var key = RecordKeyPair.generate(new SecureRandom());
+    var successor =
+        new InMemoryAuthority(
+            "beijing", new RecordSigner(key.privateKey(), key.recordKey()), new Random(1));
+    successor.restore(authority.history());
+    var next = new IntentReconciler(new InMemoryEntityClient(successor), "beijing", new Random(2));
+
+    next.adoptKey();
+    next.reconcile(desired);
+
+    var after = next.published();
+    var old = after.stream().filter(record -> !record.writer().equals(key.recordKey())).toList();
+    assertThat(old)
+        .as("only the deleted grant of the removed node keeps its signature")
+        .extracting(record -> record.type() + " " + record.subject())
+        .containsExactly(RecordType.NODE_GRANT + " beijing/uid-9");
+    assertThat(after).hasSameSizeAs(before);
+    int events = successor.eventCount();
+    next.adoptKey();
+    next.reconcile(desired);
+    assertThat(successor.eventCount()).isEqualTo(events);
   }
 
   @Test

@@ -36,12 +36,14 @@ import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
 import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordType;
+import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -86,6 +88,26 @@ class PolicyReconcilerTest {
     assertThat(SignedRecordFilters.payloads(records, NodePods.class))
         .extracting(pods -> pods.pods().size())
         .containsExactlyInAnyOrder(0, 0, 1);
+  }
+
+  @Test
+  void replacedKeySignsPoliciesAgain() throws Exception {
+    var before = apply(intent(3, "a", EDGE, "web"));
+    var key = RecordKeyPair.generate(new SecureRandom());
+    var successor =
+        new InMemoryAuthority(
+            "beijing", new RecordSigner(key.privateKey(), key.recordKey()), new Random(1));
+    successor.restore(authority.history());
+    var next = reconciler(new InMemoryEntityClient(successor));
+
+    next.adoptKey();
+    var desired = desired(FABRIC, intent(3, "a", EDGE, "web"));
+    next.reconcile(desired);
+    next.reconcilePolicies(desired, false, now);
+
+    assertThat(next.publishedPolicies())
+        .hasSameSizeAs(before)
+        .allMatch(record -> record.writer().equals(key.recordKey()));
   }
 
   @Test

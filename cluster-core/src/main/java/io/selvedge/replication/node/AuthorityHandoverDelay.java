@@ -82,7 +82,11 @@ final class AuthorityHandoverDelay {
     if (after.trust().sameAuthorities(view.trust())) {
       return false;
     }
+    var own = after.nodeGrant(self);
     return (view.settings() != null && after.settings() == null)
+        || (own != null
+            && own.communities().stream()
+                .anyMatch(name -> view.isMember(self, name) && !after.isMember(self, name)))
         || Stream.concat(Stream.of(self), reachable.stream())
             .anyMatch(node -> view.grant(node) != null && after.grant(node) == null);
   }

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The root key signs the list of authorities. The root and all authorities can revoke keys, but
  * the root key cannot be revoked. An authority that is no longer trusted is revoked but remains
- * listed, so that the revocations that it issued stay valid.
+ * listed, so that the revocations that it issued stay valid, unless the root has revoked it as
+ * {@linkplain Revocation#KEY_COMPROMISE compromised}.
  */
 public final class TrustedAuthorities {
   private static final ReplicationScope FABRIC = new ReplicationScope.Fabric();
@@ -44,6 +45,7 @@ public final class TrustedAuthorities {
   private final RecordPublicKey root;
   private final SortedSet<RecordPublicKey> authorities = new TreeSet<>();
   private final SortedSet<RecordPublicKey> revoked = new TreeSet<>();
+  private final Set<RecordPublicKey> compromised = new HashSet<>();
   private final Set<IkeKey> revokedIkeKeys = new HashSet<>();
 
   private TrustedAuthorities(RecordPublicKey root) {
@@ -59,6 +61,13 @@ public final class TrustedAuthorities {
         .filter(record -> record.writer().equals(root))
         .min(NEWEST_FIRST)
         .ifPresent(trust::applyBundle);
+    for (var record : fabric) {
+      if (record.payload() instanceof Revocation revocation
+          && revocation.reason().equals(Revocation.KEY_COMPROMISE)
+          && record.writer().equals(root)) {
+        trust.compromised.add(revocation.revoked());
+      }
+    }
     fabric.forEach(trust::applyRevocation);
     return trust;
   }
@@ -98,6 +107,11 @@ public final class TrustedAuthorities {
 
   boolean isAuthority(RecordPublicKey key) {
     return key.equals(root) || authorities.contains(key);
+  }
+
+  /** Returns whether the revocations that a key has signed are valid. */
+  public boolean mayRevoke(RecordPublicKey key) {
+    return key.equals(root) || (authorities.contains(key) && !compromised.contains(key));
   }
 
   boolean isRevoked(IkeKey key) {
@@ -155,7 +169,7 @@ public final class TrustedAuthorities {
   }
 
   private void applyRevocation(DecodedRecord record) {
-    if (record.payload() instanceof Revocation payload && isAuthority(record.writer())) {
+    if (record.payload() instanceof Revocation payload && mayRevoke(record.writer())) {
       revoked.addAll(RevokedKeyExtractor.keys(record, payload));
       revoked.remove(root);
       if (payload.holder() != null) {
@@ -170,6 +184,7 @@ public final class TrustedAuthorities {
         && root.equals(that.root)
         && authorities.equals(that.authorities)
         && revoked.equals(that.revoked)
+        && compromised.equals(that.compromised)
         && revokedIkeKeys.equals(that.revokedIkeKeys);
   }
 

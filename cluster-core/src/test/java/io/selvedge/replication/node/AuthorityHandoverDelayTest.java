@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
@@ -121,6 +122,44 @@ class AuthorityHandoverDelayTest {
   }
 
   @Test
+  void ignoresRevocationsOfCompromisedKeyButNotOfRetiredKey() {
+    startNodes();
+    publish(trust(2, LOST, NEXT));
+    publish(recordsOf(NEXT, 2));
+    publish(revocation());
+    var victim = TestKeys.signer(3).key();
+    publish(revocation(LOST, victim, "forged", 9));
+    publish(revocation(LOST, NEXT.key(), Payload.Revocation.KEY_COMPROMISE, 10));
+    var node = nodes.getFirst().node;
+    assertThat(node.view().revokedKeys()).contains(victim, NEXT.key());
+
+    publish(revocation(ROOT, LOST.key(), Payload.Revocation.KEY_COMPROMISE, 2));
+    publish(recordsOf(NEXT, 2));
+
+    assertThat(node.view().revokedKeys()).containsExactly(LOST.key());
+    assertThat(node.view().grant(TestRecords.node(3))).isNotNull();
+  }
+
+  @Test
+  void defersRevocationUntilOwnCommunitiesAreSignedAgain() {
+    startNodes();
+    var records = recordsOf(NEXT, 2);
+    publish(trust(2, LOST, NEXT));
+    publish(records.subList(0, records.size() - 1));
+    run(20);
+    var edge = nodes.get(1).node;
+    var push = new GossipMessage.Push(List.of(revocation().getFirst().bytes()));
+
+    receive(edge, push);
+    assertThat(edge.view().isRevoked(LOST.key())).isFalse();
+
+    publish(records);
+    run(20);
+    receive(edge, push);
+    assertThat(edge.view().isRevoked(LOST.key())).isTrue();
+  }
+
+  @Test
   void appliesRevocationAfterTimeoutWithoutSuccessor() {
     startNodes();
     var edge = nodes.get(1).node;
@@ -227,9 +266,14 @@ class AuthorityHandoverDelayTest {
   }
 
   private static List<SignedRecord> revocation() {
-    var subject = new RecordSubjectId("beijing", "key:" + LOST.key().hex());
-    var payload = new Payload.Revocation(LOST.key(), "its key is lost");
-    return List.of(ROOT.sign(subject, FABRIC, new RecordVersion(1, 1), payload));
+    return revocation(ROOT, LOST.key(), "its key is lost", 1);
+  }
+
+  private static List<SignedRecord> revocation(
+      Signer writer, RecordPublicKey key, String reason, long sequence) {
+    var subject = new RecordSubjectId("beijing", "key:" + key.hex());
+    var payload = new Payload.Revocation(key, reason);
+    return List.of(writer.sign(subject, FABRIC, new RecordVersion(1, sequence), payload));
   }
 
   /** Returns all records that an authority publishes for the fabric. */

@@ -20,6 +20,7 @@ class AlertRulesIT {
           "SelvedgeRolloutStopped",
           "SelvedgeConfirmationRequired",
           "SelvedgeIntentUnreadable",
+          "SelvedgeBackupTooOld",
           "SelvedgeConntrackTableFull",
           "SelvedgePodAddressesLow",
           "SelvedgeHeapNearlyFull",

@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
+import io.selvedge.cli.node.NodeSocketClient;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandGroup;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -32,6 +33,8 @@ import picocli.CommandLine.Parameters;
     },
     subcommands = {
       RebuildJournalCommand.class,
+      ReplaceKeyCommand.class,
+      ReplaceKeyCommand.Step.class,
       RetireAuthorityCommand.class,
       CaRolloverCommand.class
     })
@@ -62,6 +65,9 @@ final class AuthorityCommand extends CommandGroup {
     }
     var passphrase = key.passphrase();
     long rows = location.export(file, passphrase);
+    if (!NodeSocketClient.runsInPod()) { // In a pod, the export is only a part of the backup.
+      recordBackup(options);
+    }
     return done(
         "created and verified backup %s: %,d rows from journal %s, fabric %s"
             .formatted(file, rows, location.journal(), location.cluster()),
@@ -70,6 +76,18 @@ final class AuthorityCommand extends CommandGroup {
         "to restore the backup, run: selvedge authority import "
             + (passphrase == null ? "" : "--with-key --passphrase-file FILE ")
             + file);
+  }
+
+  @Command(
+      name = "record-backup",
+      hidden = true,
+      description = "Record a successful backup.",
+      footer = "  selvedge authority record-backup")
+  void recordBackup(@Mixin AuthorityOptions options) throws IOException {
+    var directories = options.location().directories();
+    if (directories != null) {
+      directories.recordBackup();
+    }
   }
 
   @Command(

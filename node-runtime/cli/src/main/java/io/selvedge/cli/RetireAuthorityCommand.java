@@ -13,6 +13,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.TextFormatting;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -72,7 +73,7 @@ final class RetireAuthorityCommand extends CliCommand {
           out(),
           "would add the revocation of authority %s to %s".formatted(key, location.recordsFile()));
     }
-    rebuilder.saveRetirement(retirement);
+    rebuilder.saveRetirement(List.of(retirement.revocation()));
     return done(
         "updated %s with the revocation of authority %s".formatted(location.recordsFile(), key),
         "restart this node to distribute the revocation to the other nodes");

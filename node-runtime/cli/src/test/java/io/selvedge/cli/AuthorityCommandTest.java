@@ -14,6 +14,7 @@ import io.selvedge.actors.fabric.FabricEvent;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.authority.clusterset.JoinedHostCluster;
+import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.ClusterSetStore;
 import io.selvedge.authority.files.NodeKeyRegistrationStore;
 import io.selvedge.authority.files.OfflineRootKey;
@@ -50,6 +51,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -96,7 +98,11 @@ class AuthorityCommandTest {
         new JoinedHostCluster(
             "wuhan", root.recordKey(), Collections.nCopies(100, published.getFirst()), false);
     ClusterSetStore.in(directory.resolve("first")).update(state -> state.with(joined));
+    var directories = new AuthorityDirectories(directory, directory, directory.resolve("first"));
+    assertThat(directories.lastBackup()).isEqualTo(Instant.EPOCH);
+    var start = Instant.now();
     run(ExitCode.DONE, "export", "first", "--with-key", "--passphrase-file", passphrase, file);
+    assertThat(directories.lastBackup()).isAfter(start);
 
     createCloudNode("second", root);
     run(ExitCode.DONE, "import", "second", "--with-key", "--passphrase-file", passphrase, file);

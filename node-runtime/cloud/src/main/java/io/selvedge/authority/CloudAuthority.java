@@ -378,6 +378,11 @@ public final class CloudAuthority implements EmbeddedAuthority {
     return Optional.ofNullable(controller).map(IntentController::sourceState);
   }
 
+  @Override
+  public Optional<Instant> lastBackup() {
+    return Optional.ofNullable(controller).map(each -> each.directories.lastBackup());
+  }
+
   /**
    * Returns the intent in effect, or null if the manifests have not been read yet or this node does
    * not read them.

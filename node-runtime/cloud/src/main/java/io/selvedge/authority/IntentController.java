@@ -79,6 +79,7 @@ final class IntentController implements AutoCloseable {
    */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
+  final AuthorityDirectories directories;
   private final EntityFactory cores;
   private final IntentReconciler reconciler;
   private final JournalLossCheck lossCheck;
@@ -136,6 +137,7 @@ final class IntentController implements AutoCloseable {
       @Nullable KubeStatusWriter status,
       KubernetesObjectListener objects,
       Consumer<Progress> listener) {
+    this.directories = directories;
     this.status = status;
     this.objects = objects;
     this.cores = cores;

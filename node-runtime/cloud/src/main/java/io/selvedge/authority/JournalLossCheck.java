@@ -125,6 +125,9 @@ final class JournalLossCheck {
             .filter(record -> !Objects.equals(record.hash(), checked.get(record.slotHash())))
             .toList();
     reconciler.recoverRecords(unchecked);
+    if (lastRunNanos == null) {
+      reconciler.adoptKey();
+    }
     checked
         .keySet()
         .retainAll(records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet()));

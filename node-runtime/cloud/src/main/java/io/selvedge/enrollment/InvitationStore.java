@@ -63,6 +63,15 @@ public record InvitationStore(Path directory) {
     AtomicFile.delete(file(node));
   }
 
+  /** Deletes the invitations that no host has used. */
+  public void deleteUnused() throws IOException {
+    for (var invitation : all().values()) {
+      if (invitation.usedBy() == null) {
+        delete(invitation.node());
+      }
+    }
+  }
+
   /** Returns the time at which the last open invitation expires, which may be in the past. */
   public Instant pendingUntil() throws IOException {
     return all().values().stream()

@@ -288,7 +288,7 @@ public record NodeEnrollmentAdmin(
     var adopted = new ArrayList<String>();
     for (var record : view.stored(new ReplicationScope.Fabric())) {
       if (OfflineRevocationSigner.matches(record.header())
-          && view.isAuthority(record.writer())
+          && view.trust().mayRevoke(record.writer())
           && record.payload() instanceof Revocation(var key, _, var owner)
           && owner != null) {
         try (var _ = authority.lock()) {

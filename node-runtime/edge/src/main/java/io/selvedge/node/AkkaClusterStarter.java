@@ -388,6 +388,7 @@ final class AkkaClusterStarter implements AutoCloseable {
     } else {
       authority = opened;
       statusRegistry.setIntentSource(opened::intentSource);
+      statusRegistry.setLastBackup(opened::lastBackup);
       statusRegistry.setIntent(opened::intent);
       statusRegistry.setRollout(opened::rollout);
       diagnostics.setAuditReader(opened::readRecordedHealth);

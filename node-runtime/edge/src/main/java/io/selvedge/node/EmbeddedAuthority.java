@@ -68,6 +68,9 @@ public interface EmbeddedAuthority extends AutoCloseable {
   /** Returns the state of the manifest source, or empty if this node reads no manifests. */
   Optional<StaleDesiredStateReasons> intentSource();
 
+  /** Returns the time of the last successful backup, or empty if this node reads no manifests. */
+  Optional<Instant> lastBackup();
+
   /** Returns the intent in effect, or null if this node has not read any manifests. */
   @Nullable Intent intent();
 

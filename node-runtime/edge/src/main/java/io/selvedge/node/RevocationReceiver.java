@@ -46,7 +46,7 @@ public record RevocationReceiver(
       return problem(503, "the node is still starting: try again shortly");
     }
     if (!(record.decodePayload() instanceof Revocation(var key, _, var owner))
-        || owner == null
+        || (owner == null && !current.isAuthority(key))
         || !record.scope().equals(new ReplicationScope.Fabric())
         || !current.trust().isActiveAuthority(record.writer())
         || !new RecordVerifier().test(record)) {
@@ -57,6 +57,7 @@ public record RevocationReceiver(
     }
     boolean applied = current.isRevoked(key);
     if (applied
+        && owner != null
         && current.grants().values().stream()
             .anyMatch(grant -> grant.payload().name().equals(owner.name()))) {
       return problem(
@@ -64,7 +65,7 @@ public record RevocationReceiver(
           "the revocation is for an earlier key of %s, which has joined again: prepare a new one"
               .formatted(owner.name()));
     }
-    if (!applied && owner.name().equals(self)) {
+    if (!applied && owner != null && owner.name().equals(self)) {
       return problem(
           409,
           "%s is this node, which could not pass on its own revocation: run the command on another node"

@@ -111,6 +111,12 @@ public final class AgentPodClient {
         .asText(fabric.at("/spec/connectors/0/node").asText());
   }
 
+  /** Returns the names of all authority nodes of a Fabric. */
+  public static List<String> authorityNodes(JsonNode fabric) {
+    var more = fabric.at("/metadata/annotations/selvedge.io~1more-authority-nodes").asText();
+    return List.of((authorityNode(fabric) + "," + more).split(",", 0));
+  }
+
   /** Returns the pod with a name, or null if it does not run or a kubelet has created it. */
   public @Nullable Pod named(String name) throws IOException {
     var pod = new Pod(client.get(PATH + "/" + name));

@@ -8,6 +8,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
 /** Creates a file that only its owner can read, and that exists only once it is complete. */
@@ -40,7 +41,7 @@ public final class AtomicPrivateFileWriter {
     partial.toFile().deleteOnExit();
     try {
       int code;
-      try (var out = Files.newOutputStream(partial)) {
+      try (var out = Files.newOutputStream(partial, StandardOpenOption.DSYNC)) {
         code = source.writeTo(out);
       }
       if (code == 0) {

@@ -40,7 +40,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
   @Override
   public final Integer call() throws IOException {
     var messages = new ByteArrayOutputStream();
-    try (var client = cluster.connect()) {
+    try (var client = cluster.connectOrUsePodAccount()) {
       var pods = new AgentPodClient(client);
       var pod = pods.onNode(node);
       if (!pod.runsAuthority()) {
@@ -88,6 +88,8 @@ public abstract sealed class PodBackupCommand extends CliCommand {
             "selvedge: the backup failed; no file was written\n".getBytes(StandardCharsets.UTF_8));
         return ExitCode.FAILED.code();
       }
+      err().print(pods.selvedge(pod, "authority", "record-backup").err());
+      err().flush();
       return done(
           "saved " + content,
           "keep the file secret: it contains private keys",

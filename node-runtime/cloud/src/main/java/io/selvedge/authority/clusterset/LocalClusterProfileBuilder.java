@@ -69,7 +69,7 @@ public final class LocalClusterProfileBuilder {
     return switch (record.payload()) {
       case Payload.TrustBundle _ -> writer.equals(root(view));
       case Payload.Revocation revocation ->
-          view.isAuthority(revocation.revoked()) && view.isAuthority(writer);
+          view.isAuthority(revocation.revoked()) && view.trust().mayRevoke(writer);
       default -> false;
     };
   }

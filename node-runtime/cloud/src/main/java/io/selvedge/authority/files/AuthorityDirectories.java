@@ -2,9 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.time.Instant;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +40,12 @@ public record AuthorityDirectories(
   }
 
   public static final String KEY_FILE = "authority.key";
+
+  /** The file with the previous key, which exists only while the key is being replaced. */
+  public static final String PREVIOUS_KEY = ".previous.key";
+
+  /** The file with the time of the last successful backup. */
+  private static final String LAST_BACKUP = "last-backup";
 
   /** The file name of the private key of the CA that signs node certificates. */
   public static final String CA_KEY = "ca.key";
@@ -72,6 +83,19 @@ public record AuthorityDirectories(
   /** Returns the store of the clusters that this cluster has joined or admitted. */
   public ClusterSetStore clusterSet() {
     return ClusterSetStore.in(state);
+  }
+
+  /** Returns the time of the last successful backup, or the epoch if none is known. */
+  public Instant lastBackup() {
+    try {
+      return Instant.parse(Files.readString(state.resolve(LAST_BACKUP)));
+    } catch (IOException | DateTimeException _) {
+      return Instant.EPOCH;
+    }
+  }
+
+  public void recordBackup() throws IOException {
+    AtomicFile.write(state.resolve(LAST_BACKUP), Instant.now().toString());
   }
 
   public Path key() {

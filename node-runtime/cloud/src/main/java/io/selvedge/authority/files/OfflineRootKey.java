@@ -2,11 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority.files;
 
+import io.selvedge.model.Bytes;
+import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
+import io.selvedge.pki.RecordKeyPair;
+import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
@@ -28,5 +32,25 @@ public record OfflineRootKey(Signer signer, String cluster) {
         new ReplicationScope.Fabric(),
         new RecordVersion(1, number),
         new TrustBundle(authorities));
+  }
+
+  /**
+   * Derives the authority key that a trust bundle adds. An interrupted replacement can thus be
+   * resumed, although the workstation stores nothing.
+   *
+   * @param installation distinguishes the fabrics that have the same root key
+   */
+  public RecordKeyPair authorityKey(String installation, long bundle) {
+    var label = "selvedge: authority key %s %s".formatted(bundle, installation);
+    return RecordKeyPair.fromSeed(Sha256.of(signer.sign(Bytes.utf8(label))));
+  }
+
+  /** Revokes an authority key and all its revocations. Supersedes an ordinary retirement. */
+  public SignedRecord revokeCompromised(RecordPublicKey authority) {
+    return signer.sign(
+        new RecordSubjectId(cluster, "key:" + authority.hex()),
+        new ReplicationScope.Fabric(),
+        new RecordVersion(1, 2),
+        new Revocation(authority, Revocation.KEY_COMPROMISE));
   }
 }

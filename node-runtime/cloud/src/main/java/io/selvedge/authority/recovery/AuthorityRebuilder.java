@@ -135,7 +135,7 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
     for (var decoded : SignedRecordFilters.decoded(storedRecords)) {
       if (decoded.payload() instanceof Revocation revocation
           && revocation.holder() != null
-          && view.isAuthority(decoded.writer())
+          && view.trust().mayRevoke(decoded.writer())
           && view.isRevoked(revocation.revoked())) {
         revoked
             .computeIfAbsent(revocation.holder().name(), _ -> new TreeSet<>())
@@ -199,17 +199,26 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
    * the node distributes it. Returns a rebuilder that includes the new bundle.
    */
   public AuthorityRebuilder install(ReplacementKey successor) throws IOException {
-    var records = new ArrayList<>(RecordBundleFile.read(location.recordsFile()));
-    records.removeIf(record -> record.type().equals(RecordType.TRUST_BUNDLE));
-    records.add(successor.trustBundle());
-    RecordBundleFile.write(location.recordsFile(), records);
+    saveTrust(successor.trustBundle());
     location.secrets().put(successor.keys().toPem());
     var trust = location.key().resolveSibling(AuthorityDirectories.TRUST_FILE);
     if (Files.exists(trust)) {
       RecordBundleFile.write(trust, List.of(successor.trustBundle()));
     }
+    return with(List.of(successor.trustBundle()));
+  }
+
+  /** Puts a trust bundle in this node's enrollment records, from where the node distributes it. */
+  public void saveTrust(SignedRecord bundle) throws IOException {
+    var records = new ArrayList<>(RecordBundleFile.read(location.recordsFile()));
+    records.removeIf(record -> record.type().equals(RecordType.TRUST_BUNDLE));
+    records.add(bundle);
+    RecordBundleFile.write(location.recordsFile(), records);
+  }
+
+  public AuthorityRebuilder with(List<SignedRecord> more) {
     var updated = new ArrayList<>(storedRecords);
-    updated.add(successor.trustBundle());
+    updated.addAll(more);
     return new AuthorityRebuilder(location, updated);
   }
 
@@ -279,21 +288,19 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
    * this node, and the node cannot start without a grant. The retired authority's records are
    * therefore replaced with those of the remaining authorities.
    */
-  public void saveRetirement(AuthorityKeyRevocation retirement) throws IOException {
-    var after = view().with(retirement.revocation());
-    var trusted = new ArrayList<>(storedRecords);
-    trusted.removeIf(record -> {
-      var writer = record.writer();
-      return !after.isAuthority(writer) || after.isRevoked(writer);
-    });
-    var newest = SignedRecordFilters.newest(trusted);
+  public void saveRetirement(List<SignedRecord> revocations) throws IOException {
+    var updated = with(revocations);
+    var trust = updated.view().trust();
+    var newest =
+        SignedRecordFilters.newest(
+            updated.storedRecords.stream()
+                .filter(record -> trust.isActiveAuthority(record.writer()))
+                .toList());
     var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
     newest.stream()
         .filter(record -> record.type().equals(RecordType.REVOCATION))
         .filter(record -> record.writer().equals(location.root()))
-        .filter(record -> !record.slot().equals(retirement.revocation().slot()))
         .forEach(records::add);
-    records.add(retirement.revocation());
     RecordBundleFile.write(location.recordsFile(), records);
   }
 

@@ -150,6 +150,10 @@ enum Metric {
       Type.GAUGE,
       "1 if the manifest directory or the Kubernetes API cannot be read, otherwise 0; only"
           + " on nodes that read the manifests"),
+  BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS(
+      Type.GAUGE,
+      "Time of the last successful backup of the authority, or 0 if there was none; only on nodes"
+          + " that read the manifests"),
 
   DNS_RESPONSES_TOTAL(
       Type.COUNTER,

@@ -258,6 +258,8 @@ public record NodeMetrics(
     source.ifPresent(state -> text.add(state.unconfirmedObjects()));
     text.family(Metric.INTENT_UNREADABLE);
     source.ifPresent(state -> text.add(state.unreadable()));
+    text.family(Metric.BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS);
+    statusRegistry.lastBackup().ifPresent(time -> text.add(time.getEpochSecond()));
   }
 
   private void dns(PrometheusWriter text) {

@@ -199,6 +199,7 @@ public final class NodeStatusRegistry {
       new ChangeLatencyTracker(() -> health() == PathHealth.HEALTHY);
   private volatile Supplier<@Nullable Long> dropped = () -> null;
   private volatile Supplier<Optional<StaleDesiredStateReasons>> intentSource = Optional::empty;
+  private volatile Supplier<Optional<Instant>> lastBackup = Optional::empty;
   private volatile FabricHealthSummary fabricHealth = FabricHealthSummary.NONE;
   private volatile Supplier<@Nullable Intent> intent = () -> null;
   private volatile Supplier<RolloutReport> rollout = () -> RolloutReport.NONE;
@@ -441,6 +442,15 @@ public final class NodeStatusRegistry {
 
   public FabricHealthSummary fabricHealth() {
     return fabricHealth;
+  }
+
+  public void setLastBackup(Supplier<Optional<Instant>> time) {
+    lastBackup = time;
+  }
+
+  /** Returns the time of the last successful backup, or empty if this node reads no manifests. */
+  public Optional<Instant> lastBackup() {
+    return lastBackup.get();
   }
 
   /** Sets the supplier of {@link #intentSource}. */

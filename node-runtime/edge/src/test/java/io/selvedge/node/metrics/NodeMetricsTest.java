@@ -101,6 +101,8 @@ class NodeMetricsTest {
     assertThat(scraped.family(Metric.INTENT_UNCONFIRMED_OBJECTS).samples().values())
         .containsExactly(2.0);
     assertThat(scraped.family(Metric.INTENT_UNREADABLE).samples().values()).containsExactly(0.0);
+    assertThat(scraped.family(Metric.BACKUP_LAST_SUCCESS_TIMESTAMP_SECONDS).samples().values())
+        .containsExactly(3600.0);
   }
 
   @Test
@@ -212,6 +214,7 @@ class NodeMetricsTest {
     statusRegistry.publish(new HeapUsage(40 << 20, 160 << 20));
     statusRegistry.setPodAddresses(2, 250);
     statusRegistry.setIntentSource(() -> Optional.of(new StaleDesiredStateReasons(2, false)));
+    statusRegistry.setLastBackup(() -> Optional.of(Instant.ofEpochSecond(3600)));
     var snapshot =
         new TrustedPolicies.Snapshot(
             true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of());
