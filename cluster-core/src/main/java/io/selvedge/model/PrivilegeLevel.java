@@ -28,7 +28,7 @@ public enum PrivilegeLevel {
 
   /** Returns the fix for a node that lacks the approval of this level. */
   public String approvalHint(String node) {
-    return "if this is intended, run 'selvedge approve %s --role %s'; otherwise correct the role labels"
+    return "if this is intended, run 'selvedge approve %s --role %s' on the workstation; otherwise correct the role labels"
         .formatted(node, this);
   }
 

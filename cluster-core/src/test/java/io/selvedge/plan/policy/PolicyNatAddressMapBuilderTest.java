@@ -57,7 +57,7 @@ class PolicyNatAddressMapBuilderTest {
   /** A connector also has an address in the second cluster CIDR, which is no DNS server. */
   @Test
   void connectorSubstitutesOnlyItsDnsServer() {
-    assertThat(find(0, TrustedServices.NONE).relays())
+    assertThat(find(0, Fabrics.withConnector(2, records()), TrustedServices.NONE).relays())
         .extracting(RelayedPort::servers)
         .containsOnly(Map.of(DNS, 53));
   }
@@ -90,14 +90,20 @@ class PolicyNatAddressMapBuilderTest {
     return Fabrics.pods(node).gateway();
   }
 
-  private PolicyNatAddressMap find(int node, TrustedServices services) {
+  private static List<DecodedRecord> records() {
     var edges =
         List.of(new NodeShape(1, "a", Attachment.PUBLIC), new NodeShape(2, "b", Attachment.PUBLIC));
+    return Fabrics.of(edges, Map.of("line", List.of(1, 2)));
+  }
+
+  private PolicyNatAddressMap find(int node, TrustedServices services) {
+    return find(node, records(), services);
+  }
+
+  private PolicyNatAddressMap find(
+      int node, List<DecodedRecord> records, TrustedServices services) {
     var view =
-        Fabrics.view(
-            Fabrics.of(edges, Map.of("line", List.of(1, 2))).stream()
-                .map(PolicyNatAddressMapBuilderTest::withCloud)
-                .toList());
+        Fabrics.view(records.stream().map(PolicyNatAddressMapBuilderTest::withCloud).toList());
     return finder.find(view, NodeNetworkPlanner.plan(Fabrics.subject(node), view, HOST), services);
   }
 

@@ -104,7 +104,7 @@ public final class SettingsTrial {
         Problem.error(
             "the node reached no connector with its new settings, and returned to the previous"
                 + " ones",
-            "correct the Helm value nodeSettings, or run 'selvedge rollback'"));
+            "correct the Helm value nodeSettings, or run 'selvedge rollback' on the workstation"));
     return reverts < MAX_REVERTS && uptimeSeconds > RETRY_SECONDS && restartIn(Stage.FIRST_TRY);
   }
 

@@ -23,16 +23,18 @@ record RolloutRules(FabricHealthAssessment fabric, RolloutReport rollout) {
       var problem =
           failed.isEmpty()
               ? Problem.warning(
-                  rollout.summary(), "bring the nodes online, or run 'selvedge rollback'")
+                  rollout.summary(),
+                  "bring the nodes online, or run 'selvedge rollback' on the workstation")
               : Problem.error(
-                  rollout.summary(), "repair the failed nodes, or run 'selvedge rollback'");
+                  rollout.summary(),
+                  "repair the failed nodes, or run 'selvedge rollback' on the workstation");
       var cause = addRollout(problem.withCode(FabricProblem.ROLLOUT_STOPPED));
       failed.forEach(node -> include(node, cause));
       return;
     }
     if (rollout.stage() != RolloutReport.Stage.FINISHED) {
       addRollout(
-          Problem.warning(rollout.summary(), "follow it with 'selvedge rollout'")
+          Problem.warning(rollout.summary(), "follow it with 'selvedge rollout' on the workstation")
               .withCode("rollout"));
     }
     for (var node : failed) {

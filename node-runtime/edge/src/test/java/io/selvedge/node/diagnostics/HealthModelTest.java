@@ -81,7 +81,7 @@ class HealthModelTest {
     assertThat(onlyProblem().toProblem())
         .hasToString(
             "the rollout of edge:2 has stopped: 1 of 4 (affects 3 tunnels);"
-                + " repair the failed nodes, or run 'selvedge rollback'");
+                + " repair the failed nodes, or run 'selvedge rollback' on the workstation");
     assertThat(onlyProblem().subject()).isEqualTo("rollouts/edge:2");
     assertThat(onlyProblem().details())
         .contains("e1: pod e1-x: exited with code 1", "e3: " + FIREWALL);

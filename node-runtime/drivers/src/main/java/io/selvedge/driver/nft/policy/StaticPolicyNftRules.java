@@ -249,8 +249,11 @@ record StaticPolicyNftRules(
         "dns_fallback",
         List.of(
             "ct original IP saddr . ct original IP saddr @egress_to_node_podsN return",
-            "meta l4proto udp ct reply proto-src { 53, " + DnsFallbackPlan.PORT + " } accept",
-            "meta l4proto tcp ct reply proto-src { 53, " + DnsFallbackPlan.PORT + " } accept"));
+            // nft 1.0.6 cannot read its own listing of a set of these ports.
+            "meta l4proto udp ct reply proto-src 53 accept",
+            "meta l4proto tcp ct reply proto-src 53 accept",
+            "meta l4proto udp ct reply proto-src " + DnsFallbackPlan.PORT + " accept",
+            "meta l4proto tcp ct reply proto-src " + DnsFallbackPlan.PORT + " accept"));
     chains.put(
         DENIED_INGRESS,
         List.of(
