@@ -14,8 +14,14 @@ import java.util.SortedSet;
  * @param node the name of this node
  * @param cloudNodes the names of all nodes that run the authority, according to the settings or the
  *     records
+ * @param elastic whether further nodes may start to use the journal at any time
  */
-public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> cloudNodes) {
+public record CloudNodeCountCheck(
+    String fabric, String node, SortedSet<String> cloudNodes, boolean elastic) {
+  public CloudNodeCountCheck(String fabric, String node, SortedSet<String> cloudNodes) {
+    this(fabric, node, cloudNodes, false);
+  }
+
   public CloudNodeCountCheck {
     cloudNodes = ImmutableCopies.sortedSet(cloudNodes);
     if (!cloudNodes.contains(node)) {
@@ -25,7 +31,7 @@ public record CloudNodeCountCheck(String fabric, String node, SortedSet<String> 
   }
 
   public boolean isAlone() {
-    return cloudNodes.size() == 1;
+    return cloudNodes.size() == 1 && !elastic;
   }
 
   /**

@@ -88,6 +88,17 @@ public final class JournalBackups {
     }
   }
 
+  /** Copies a journal that no node uses into an empty one, in one transaction. */
+  public static void copy(JournalSettings from, JournalSettings to, CloudNodeCountCheck mode)
+      throws JournalException, IOException {
+    try (var connection = JournalDataSource.of(from).connect()) {
+      connection.setAutoCommit(false);
+      var _ = restore(to, mode, new JournalExporter(connection));
+    } catch (SQLException failed) {
+      throw DatabaseErrors.explain(from, failed);
+    }
+  }
+
   /** Writes all rows of the journal to a backup, from one consistent database snapshot. */
   static void write(Connection connection, JournalDataSource.Dialect dialect, BackupWriter writer)
       throws SQLException, IOException {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli;
 
+import io.selvedge.actors.persistence.JdbcFileStore;
+import io.selvedge.authority.files.DatabaseSecret;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
 import io.selvedge.cli.node.NodeSocketClient;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -155,6 +158,25 @@ final class AuthorityCommand extends CommandGroup {
             .formatted(location.node(), directories.state()),
         "restart this node, then have every other node join again; see"
             + " docs/how-to/back-up-and-restore.md");
+  }
+
+  @Command(
+      name = "check-database",
+      hidden = true,
+      description = "Test the PostgreSQL database of this pod's Secret.")
+  int checkDatabase(
+      @Option(
+              names = "--fabric",
+              defaultValue = "",
+              paramLabel = "NAME",
+              description = "Fabric that may already use the database.")
+          String fabric)
+      throws IOException {
+    var mounted = Path.of(System.getenv().getOrDefault(DatabaseSecret.VARIABLE, ""));
+    var journal =
+        new DatabaseSecret(Files.createTempDirectory("database")).copyFrom(mounted).journal();
+    new JdbcFileStore(journal, "").check(fabric);
+    return done(journal + " is usable");
   }
 
   private static String describeSecrets(boolean withKeys, boolean includesCa) {

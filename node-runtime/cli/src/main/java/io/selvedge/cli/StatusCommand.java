@@ -192,8 +192,15 @@ final class StatusCommand extends CliCommand {
           Integer.toString(service.pods()),
           Terminal.time(service.since()));
     }
+    var authorities = new TextTable("AUTHORITY", "MEMBER", "SINGLETONS");
+    if (status.authorities().size() > 1) {
+      for (var each : status.authorities()) {
+        authorities.row(each.node(), each.state(), each.active() ? "active" : "standby");
+      }
+    }
     var tables =
         Stream.of(
+                authorities.toSummary("authority nodes", ""),
                 nodes(status).toSummary("nodes", "HEALTH", "healthy"),
                 tunnels.toSummary("tunnels", "STATE", "established", "relayed"),
                 communities.toSummary("Communities", ""),

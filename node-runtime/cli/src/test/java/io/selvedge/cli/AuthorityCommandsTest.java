@@ -202,7 +202,7 @@ class AuthorityCommandsTest {
         new AuthorityApiHandler(
             new MemoryAuditTrail(),
             InstantSource.fixed(SampleAuditHistory.END),
-            () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
+            () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null, List.of()),
             SampleAuditHistory::diagnosticsReply);
     open(api);
     var subcommands =

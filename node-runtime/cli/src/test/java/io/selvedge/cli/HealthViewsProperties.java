@@ -271,7 +271,7 @@ class HealthViewsProperties {
         new AuthorityApiHandler(
             fleet.trail,
             InstantSource.fixed(NOW),
-            () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null),
+            () -> new InMemoryAuthorityStatus(Map.of(), List.of(), null, List.of()),
             fleet::diagnose);
     Files.createDirectories(node.socket().getParent());
     try (var _ = LineProtocolServer.open(node.socket(), LineProtocolServer.Handler.of(api::line))) {

@@ -18,9 +18,20 @@ import org.jspecify.annotations.Nullable;
  *     reads no manifests
  */
 public record InMemoryAuthorityStatus(
-    Map<String, Instant> seen, List<Problem> problems, @Nullable String wanted) {
+    Map<String, Instant> seen,
+    List<Problem> problems,
+    @Nullable String wanted,
+    List<Authority> authorities) {
+  /**
+   * A node that runs the authority.
+   *
+   * @param state the status of its Akka cluster member, such as Up, or Unreachable, or Absent
+   * @param active whether it runs the singletons, such as the operator
+   */
+  public record Authority(String node, String state, boolean active) {}
+
   static final InMemoryAuthorityStatus UNKNOWN =
-      new InMemoryAuthorityStatus(Map.of(), List.of(), null);
+      new InMemoryAuthorityStatus(Map.of(), List.of(), null, List.of());
 
   public InMemoryAuthorityStatus {
     seen = Map.copyOf(seen);

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param desired the hash of the current desired state; null for a past time, or if the node reads
  *     no manifests
  * @param clusters the remote clusters; empty for a past time
+ * @param authorities the nodes that run the authority; empty for a past time
  */
 public record StatusReply(
     Instant at,
@@ -38,7 +39,8 @@ public record StatusReply(
     List<FabricProblem> problems,
     List<Problem> rejections,
     @Nullable String desired,
-    List<RemoteClusterReport> clusters) {
+    List<RemoteClusterReport> clusters,
+    List<InMemoryAuthorityStatus.Authority> authorities) {
   /**
    * A declared node.
    *
@@ -100,7 +102,8 @@ public record StatusReply(
         evaluated.health().problems(),
         live.problems(),
         live.wanted(),
-        evaluated.health().clusters());
+        evaluated.health().clusters(),
+        live.authorities());
   }
 
   /** Returns the problems, and the rejections that they do not include, for a terminal. */

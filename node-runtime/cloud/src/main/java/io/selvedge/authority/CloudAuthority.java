@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
+import akka.cluster.Member;
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.AuditUnavailableException;
@@ -22,6 +25,7 @@ import io.selvedge.api.AuthorityHttpsServer;
 import io.selvedge.api.FabricStatusWithHealth;
 import io.selvedge.api.InMemoryAuthorityStatus;
 import io.selvedge.authority.files.AuthorityDirectories;
+import io.selvedge.authority.files.AuthorityFiles;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.bootstrap.AkkaClusterBootstrap;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
@@ -32,12 +36,15 @@ import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.kube.control.ControlLoopClock;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
+import io.selvedge.membership.AkkaAddressConverter;
 import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.NodeRole;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
 import io.selvedge.model.TextFormatting;
 import io.selvedge.node.EmbeddedAuthority;
@@ -56,6 +63,7 @@ import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -64,8 +72,8 @@ import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -77,42 +85,39 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a cloud node's share of the authority: the journal and the entities that are hosted on this
- * node. On the node that reads the manifests, it also runs the {@link IntentController}. Only cloud
- * nodes load this class.
+ * node. The <i>active</i> node also runs the {@link IntentController}. That is the node that reads
+ * the manifests or, if the nodes share their directory, the one with the {@link ActiveRole}. Only
+ * cloud nodes load this class.
  */
 public final class CloudAuthority implements EmbeddedAuthority {
   private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
 
+  /** The Akka role of the nodes that can become active, and the name of their singleton. */
+  private static final String ACTIVE = "active-authority";
+
+  private final Parameters parameters;
+  private final ClusterSetRecordLookup records;
+  private final Consumer<List<SignedRecord>> publish;
+  private final KubernetesObjectListener objects;
+  private final EntityFactory cores;
   private final JournalDatabase journal;
+  private final RecordBatcher batcher = new RecordBatcher();
   private final ShardedEntityClient entities;
-  private final AkkaClusterComponent component;
+  private final JdbcAuditTrail trail;
+  private final JdbcAuditStatusReader statusReader;
   private final AuthorityApiHandler audit;
   private final ConsoleServer console;
-  private final Runnable auditReader;
-
-  private final @Nullable IntentController controller;
+  private final @Nullable KubeStatusWriter status;
+  private final @Nullable ActiveRole role;
+  private final AkkaClusterComponent component;
+  private final CountDownLatch activated = new CountDownLatch(1);
   private final List<Thread> backgroundThreads = new CopyOnWriteArrayList<>();
-
+  private volatile @Nullable IntentController controller;
+  private volatile IntentController.Progress progress = IntentController.Progress.NONE;
+  private volatile @Nullable Cluster cluster;
   private volatile BiConsumer<Map<String, Instant>, FabricHealth> revoker = (_, _) -> {};
   private volatile RolloutReport rollout = RolloutReport.NONE;
-
-  private CloudAuthority(
-      JournalDatabase journal,
-      ShardedEntityClient entities,
-      AkkaClusterComponent component,
-      AuthorityApiHandler audit,
-      ConsoleServer console,
-      Runnable auditReader,
-      @Nullable IntentController controller) {
-    this.journal = journal;
-    this.entities = entities;
-    this.component = component;
-    this.audit = audit;
-    this.console = console;
-    this.auditReader = auditReader;
-
-    this.controller = controller;
-  }
+  private @Nullable Thread roleThread;
 
   /**
    * The parameters for opening an authority.
@@ -164,96 +169,21 @@ public final class CloudAuthority implements EmbeddedAuthority {
       Consumer<List<SignedRecord>> publish,
       KubernetesObjectListener objects)
       throws IOException {
-    var signer =
-        RecordSigningKeyFile.read(
-            parameters.key(), "copy the authority's signing key to this path on every cloud node");
-    var cores = new EntityFactory(parameters.cluster(), signer);
-    var modeCheck =
-        new CloudNodeCountCheck(parameters.cluster(), parameters.node(), parameters.cloudNodes());
-    var api = parameters.api();
-    var tls = new ReloadingTlsContext(api.stores());
+    var directories = parameters.directories();
+    var files =
+        directories != null && AuthorityFiles.isShared(directories.state())
+            ? AuthorityFiles.of(directories.state())
+            : null;
     try {
-      var journal = JournalDatabase.open(parameters.journal(), modeCheck);
-      var batcher = new RecordBatcher();
-      batcher.addListener(publish);
-      var entities = new ShardedEntityClient(journal, cores, batcher::add);
-      var progress = new AtomicReference<>(IntentController.Progress.NONE);
-
-      Supplier<InMemoryAuthorityStatus> live =
-          () -> liveStatus(api.lastSeen().get(), progress.get());
-      var trail = new JdbcAuditTrail(journal.reads());
-      var audit = new AuthorityApiHandler(trail, InstantSource.system(), live, api.diagnostics());
-      var status =
-          parameters.directories() == null ? null : status(parameters.directories(), api, trail);
-      var controller =
-          parameters.directories() == null
-              ? null
-              : IntentController.start(
-                  parameters.directories(),
-                  cores,
-                  entities,
-                  records,
-                  publish,
-                  status,
-                  objects,
-                  now -> {
-                    var before = progress.getAndSet(now);
-                    if (!Objects.equals(before.manifestHash(), now.manifestHash())
-                        || !before.keys().equals(now.keys())) {
-                      batcher.flush();
-                    }
-                  });
-      if (controller != null) {
-        batcher.addListener(controller::onPublished);
-      }
-      var component =
-          entities
-              .sharding()
-              .and(controller == null ? AkkaClusterComponent.NONE : controller.retryOnStart())
-              .and(
-                  new AuditProjections(
-                      journal, () -> controller != null && controller.isStarting()))
-              .and(createEndpoints(parameters, tls, audit, journal));
-      if (controller != null) {
-        component =
-            component.and(
-                new JournalPruningScheduler(
-                    journal, parameters.retention(), InstantSource.system()));
-      }
-      if (status != null) {
-        component = component.and(new SingletonLeaderElection("kubernetes-status", status::leader));
-      }
-      var statusReader = new JdbcAuditStatusReader(journal.reads());
-      var console =
-          new ConsoleServer(
-              new ConsoleDataSources(
-                  parameters.cluster(),
-                  parameters.node(),
-                  statusReader,
-                  live,
-                  audit::get,
-                  api.diagnostics(),
-                  () -> grantedNodes(records.view().get()),
-                  () -> controller == null ? null : controller.intent(),
-                  InstantSource.system()),
-              ConsoleServer.DEFAULT_PORT);
-      Runnable auditReader =
-          () ->
-              FabricStatusWithHealth.of(
-                  statusReader.current(Instant.now()), Time.PRESENT, api.diagnostics());
-      var authority =
-          new CloudAuthority(journal, entities, component, audit, console, auditReader, controller);
-      if (controller != null) {
-        authority.runInBackground(
-            "health",
-            new HealthMonitor(
-                trail,
-                statusReader,
-                entities,
-                records.view(),
-                controller::intent,
-                api.diagnostics(),
-                (outages, health) -> authority.revoker.accept(outages, health)));
+      var authority = new CloudAuthority(parameters, records, publish, objects, files != null);
+      var role = authority.role;
+      if (files != null && role != null) {
+        authority.roleThread =
+            Thread.ofVirtual()
+                .name("active-authority")
+                .start(() -> role.run(files, authority::activate, authority::deactivate));
+      } else {
+        authority.activate();
       }
       return authority;
     } catch (JournalException failure) {
@@ -261,18 +191,139 @@ public final class CloudAuthority implements EmbeddedAuthority {
     }
   }
 
-  /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
-  private static AkkaClusterComponent createEndpoints(
+  private CloudAuthority(
       Parameters parameters,
-      ReloadingTlsContext tls,
-      AuthorityApiHandler audit,
-      JournalDatabase journal) {
+      ClusterSetRecordLookup records,
+      Consumer<List<SignedRecord>> publish,
+      KubernetesObjectListener objects,
+      boolean shared)
+      throws IOException, JournalException {
+    this.parameters = parameters;
+    this.records = records;
+    this.publish = publish;
+    this.objects = objects;
+    var signer =
+        RecordSigningKeyFile.read(
+            parameters.key(), "copy the authority's signing key to this path on every cloud node");
+    cores = new EntityFactory(parameters.cluster(), signer);
+    var api = parameters.api();
+    var tls = new ReloadingTlsContext(api.stores());
+    journal =
+        JournalDatabase.open(
+            parameters.journal(),
+            new CloudNodeCountCheck(
+                parameters.cluster(), parameters.node(), parameters.cloudNodes(), shared));
+    role = shared ? new ActiveRole() : null;
+    batcher.addListener(publish);
+    entities = new ShardedEntityClient(journal, cores, batcher::add);
+    trail = new JdbcAuditTrail(journal.reads());
+    statusReader = new JdbcAuditStatusReader(journal.reads());
+    audit =
+        new AuthorityApiHandler(trail, InstantSource.system(), this::liveStatus, api.diagnostics());
+    status = parameters.directories() == null ? null : status(parameters.directories(), api, trail);
+    console =
+        new ConsoleServer(
+            new ConsoleDataSources(
+                parameters.cluster(),
+                parameters.node(),
+                statusReader,
+                this::liveStatus,
+                audit::get,
+                api.diagnostics(),
+                () -> grantedNodes(records.view().get()),
+                this::intent,
+                InstantSource.system()),
+            ConsoleServer.DEFAULT_PORT);
+    var all =
+        entities
+            .sharding()
+            .and(
+                new AkkaClusterComponent() {
+                  @Override
+                  public void startOn(ActorSystem<?> system) {
+                    cluster = Cluster.get(system.classicSystem());
+                    if (controller != null) {
+                      controller.wakeUp(); // It may have failed because the entities were absent.
+                    }
+                  }
+                })
+            .and(new AuditProjections(journal, () -> controller != null && controller.isStarting()))
+            .and(createEndpoints(tls));
+    var pruning =
+        new JournalPruningScheduler(journal, parameters.retention(), InstantSource.system());
+    component =
+        parameters.directories() == null
+            ? all
+            : all.and(
+                new SingletonLeaderElection(
+                    ACTIVE,
+                    (system, elected) -> {
+                      if (elected) {
+                        pruning.startOn(system);
+                      }
+                      if (status != null) {
+                        status.leader(elected);
+                      }
+                      if (role != null) {
+                        role.setElected(elected);
+                      }
+                    }));
+  }
+
+  /** Starts the work that only the active node does. */
+  private void activate() {
+    var directories = parameters.directories();
+    if (directories != null) {
+      var started =
+          IntentController.start(
+              directories, cores, entities, records, publish, status, objects, this::onProgress);
+      batcher.addListener(started::onPublished);
+      controller = started;
+      runWhileActive(
+          "health",
+          new HealthMonitor(
+              trail,
+              statusReader,
+              entities,
+              records.view(),
+              started::intent,
+              parameters.api().diagnostics(),
+              (outages, health) -> revoker.accept(outages, health)));
+    }
+    activated.countDown();
+  }
+
+  private void deactivate() {
+    backgroundThreads.forEach(Thread::interrupt);
+    if (status != null) {
+      status.leader(false);
+      status.close();
+    }
+    if (controller != null) {
+      controller.close();
+    }
+  }
+
+  private void onProgress(IntentController.Progress now) {
+    var before = progress;
+    progress = now;
+    if (!Objects.equals(before.manifestHash(), now.manifestHash())
+        || !before.keys().equals(now.keys())) {
+      batcher.flush();
+    }
+  }
+
+  /** Creates the component that serves the audit API and the Akka cluster bootstrap endpoint. */
+  private AkkaClusterComponent createEndpoints(ReloadingTlsContext tls) {
     var api = parameters.api();
     var bootstrap =
         new AkkaClusterBootstrap(
             new AkkaClusterBootstrap.ManagementEndpoint(api.address(), api.port(), tls),
             parameters.peers(),
-            journal.membership()::claimForming);
+            journal.membership()::claimForming,
+            isAlone()
+                || (role == null
+                    && parameters.peers().all().stream().allMatch(api.address()::equals)));
     return new AuthorityHttpsServer(
             audit, bootstrap::routes, api.address(), api.port(), tls, api.isAuthorized())
         .and(bootstrap);
@@ -318,15 +369,55 @@ public final class CloudAuthority implements EmbeddedAuthority {
         .toList();
   }
 
-  private static InMemoryAuthorityStatus liveStatus(
-      Map<String, Instant> lastSeen, IntentController.Progress progress) {
-    return new InMemoryAuthorityStatus(lastSeen, progress.problems(), progress.manifestHash());
+  private InMemoryAuthorityStatus liveStatus() {
+    var now = progress;
+    return new InMemoryAuthorityStatus(
+        parameters.api().lastSeen().get(), now.problems(), now.manifestHash(), authorities());
+  }
+
+  private List<InMemoryAuthorityStatus.Authority> authorities() {
+    if (cluster == null) {
+      return List.of();
+    }
+    var state = cluster.state();
+    var members = new HashMap<IpAddress, Member>();
+    state
+        .getMembers()
+        .forEach(
+            each -> members.put(AkkaAddressConverter.parse(each.address().host().get()), each));
+    var oldest =
+        members.values().stream().filter(each -> each.hasRole(ACTIVE)).min(Member.ageOrdering());
+    return records
+        .view()
+        .get()
+        .nodeGrants()
+        .filter(grant -> grant.roles().contains(NodeRole.CLOUD))
+        .sorted(Comparator.comparing(NodeGrant::name))
+        .map(grant -> {
+          var member = members.get(grant.fabricAddress());
+          return new InMemoryAuthorityStatus.Authority(
+              grant.name(),
+              member == null
+                  ? "Absent"
+                  : state.getUnreachable().contains(member)
+                      ? "Unreachable"
+                      : member.status().toString(),
+              oldest.filter(each -> each.equals(member)).isPresent());
+        })
+        .toList();
+  }
+
+  @Override
+  public boolean isAlone() {
+    return journal.isEmbedded();
   }
 
   @Override
   public void readRecordedHealth() {
     try {
-      auditReader.run();
+      var _ =
+          FabricStatusWithHealth.of(
+              statusReader.current(Instant.now()), Time.PRESENT, parameters.api().diagnostics());
     } catch (AuditUnavailableException unavailable) {
       LOG.debug("the previous observations of the audit log are used", unavailable);
     }
@@ -435,19 +526,28 @@ public final class CloudAuthority implements EmbeddedAuthority {
     revoker = receiver;
   }
 
-  /** See {@link ConsoleServer#restoreSessions}. */
-  public void restoreConsoleSessions(Path file) {
-    console.restoreSessions(file);
-  }
-
-  /** Offers the console to the pod for viewers, through sockets in a directory. */
-  public void shareConsole(Path directory) {
-    runInBackground("console-sockets", () -> console.share(directory));
+  /**
+   * Restores the console's sessions once this node is active.
+   *
+   * @param sockets the directory in which to offer the console to the pod for viewers, or empty
+   */
+  public void startConsole(Path sessions, String sockets) {
+    runWhileActive(
+        "console",
+        () -> {
+          console.restoreSessions(sessions);
+          if (!sockets.isEmpty()) {
+            console.share(Path.of(sockets));
+          }
+        });
   }
 
   /** Returns whether this cloud node is currently the one that writes status to Kubernetes. */
   public boolean isStatusWriter() {
-    return controller != null && controller.isStatusWriter();
+    return controller != null
+        && status != null
+        && status.isLeader()
+        && (role == null || role.isConfirmed());
   }
 
   /**
@@ -458,18 +558,27 @@ public final class CloudAuthority implements EmbeddedAuthority {
     return journal.closedFile();
   }
 
-  /** Runs a background task on a virtual thread, which is interrupted when the authority closes. */
-  public void runInBackground(String name, Runnable task) {
-    backgroundThreads.add(Thread.ofVirtual().name(name).start(task));
+  /** Runs a task on a virtual thread once this node is active, and interrupts it afterwards. */
+  public void runWhileActive(String name, Runnable task) {
+    Runnable waiting =
+        () -> {
+          try {
+            activated.await();
+            task.run();
+          } catch (InterruptedException _) {
+            // The authority was closed as a standby.
+          }
+        };
+    backgroundThreads.add(Thread.ofVirtual().name(name).start(waiting));
   }
 
   @Override
   public void close() {
     console.close();
-    backgroundThreads.forEach(Thread::interrupt);
-    if (controller != null) {
-      controller.close();
+    if (roleThread != null) {
+      roleThread.interrupt();
     }
+    deactivate();
     try {
       journal.close();
     } catch (JournalException failure) {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import akka.actor.typed.ActorSystem;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.EntityClient;
@@ -19,7 +18,6 @@ import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.KubernetesObjectListener;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
-import io.selvedge.membership.AkkaClusterComponent;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.CloudNodeLoad;
@@ -165,8 +163,8 @@ final class IntentController implements AutoCloseable {
    *
    * @param records reads the view and the records of the local node agent
    * @param publish passes the stored records of other clusters to the node agent; must not block
-   * @param status the Kubernetes status writer, which is closed with the controller; null if the
-   *     desired state does not come from Kubernetes
+   * @param status the Kubernetes status writer; null if the desired state does not come from
+   *     Kubernetes
    * @param listener is notified whenever the progress changes; must not block
    */
   static IntentController start(
@@ -196,9 +194,6 @@ final class IntentController implements AutoCloseable {
   @Override
   public void close() {
     loader.close();
-    if (status != null) {
-      status.close();
-    }
     watchers.forEach(DirectoryWatcher::close);
     if (thread != null) {
       thread.interrupt();
@@ -232,10 +227,6 @@ final class IntentController implements AutoCloseable {
     }
   }
 
-  boolean isStatusWriter() {
-    return status != null && status.isLeader();
-  }
-
   @Nullable Intent intent() {
     return loader.intent();
   }
@@ -250,17 +241,9 @@ final class IntentController implements AutoCloseable {
     wakeUps.release();
   }
 
-  /**
-   * Returns a component that ends the delay after a failed reconciliation when it starts. It must
-   * start after the entities, whose absence may have caused the failure.
-   */
-  AkkaClusterComponent retryOnStart() {
-    return new AkkaClusterComponent() {
-      @Override
-      public void startOn(ActorSystem<?> system) {
-        wakeUps.release();
-      }
-    };
+  /** Ends the delay after a failed reconciliation. */
+  void wakeUp() {
+    wakeUps.release();
   }
 
   /** Receives the records that the entities on this node publish. */

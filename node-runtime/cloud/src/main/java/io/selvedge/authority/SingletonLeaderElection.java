@@ -11,7 +11,7 @@ import akka.cluster.typed.ClusterSingletonSettings;
 import akka.cluster.typed.SingletonActor;
 import io.selvedge.membership.AkkaClusterComponent;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
  * Elects one active node, among the cloud nodes that run this component, by means of an Akka
@@ -21,7 +21,7 @@ import java.util.function.Consumer;
  * @param onActiveChanged is called with true when this node becomes active and with false when it
  *     stops being active; must not block
  */
-record SingletonLeaderElection(String name, Consumer<Boolean> onActiveChanged)
+record SingletonLeaderElection(String name, BiConsumer<ActorSystem<?>, Boolean> onActiveChanged)
     implements AkkaClusterComponent {
   @Override
   public List<String> roles() {
@@ -32,12 +32,12 @@ record SingletonLeaderElection(String name, Consumer<Boolean> onActiveChanged)
   public void startOn(ActorSystem<?> system) {
     Behavior<Void> singleton =
         Behaviors.setup(_ -> {
-          onActiveChanged.accept(true);
+          onActiveChanged.accept(system, true);
           return Behaviors.receive(Void.class)
               .onSignal(
                   PostStop.class,
                   _ -> {
-                    onActiveChanged.accept(false);
+                    onActiveChanged.accept(system, false);
                     return Behaviors.same();
                   })
               .build();

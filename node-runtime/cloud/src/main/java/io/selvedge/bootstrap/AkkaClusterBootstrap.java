@@ -53,13 +53,17 @@ public final class AkkaClusterBootstrap implements AkkaClusterComponent {
    *
    * @param claim tries to acquire the right to form a cluster, which only one of the competing
    *     nodes gets; may block
+   * @param onlyCloudNode whether no other node can use the journal
    */
   public AkkaClusterBootstrap(
-      ManagementEndpoint endpoint, CloudNodeDiscoverySources peers, BooleanSupplier claim) {
+      ManagementEndpoint endpoint,
+      CloudNodeDiscoverySources peers,
+      BooleanSupplier claim,
+      boolean onlyCloudNode) {
     this.endpoint = endpoint;
     this.peers = peers;
     this.claim = claim;
-    this.onlyCloudNode = peers.all().stream().allMatch(endpoint.address()::equals);
+    this.onlyCloudNode = onlyCloudNode;
   }
 
   @Override

@@ -20,19 +20,26 @@ record AkkaSeedNodeElection(
   static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
 
   /**
+   * The time in which a majority elsewhere would have formed a cluster, which the journal shows.
+   */
+  static final Duration MAJORITY_TIMEOUT = Duration.ofMinutes(2);
+
+  /**
    * Returns whether this node should form the Akka cluster, which requires the lowest address among
    * the responding cloud nodes.
    *
    * <p>If no majority of the cloud nodes responds, this node must also have the lowest of all known
-   * addresses. Otherwise a node on the minority side of a network partition could take the right to
-   * form the cluster, and the majority could not form one.
+   * addresses, or wait much longer. Otherwise a node on the minority side of a network partition
+   * could take the right to form the cluster, and the majority could not form one.
    */
   boolean isElected(Duration waited) {
     // Trust the list of running pods only if it includes this node. Otherwise the label
     // selector has matched unrelated pods.
     var expected = running.contains(self) ? running : known;
     return isLowestOf(responding)
-        && (isLowestOf(known) || 2 * responding.size() > known.size())
+        && (isLowestOf(known)
+            || 2 * responding.size() > known.size()
+            || waited.compareTo(MAJORITY_TIMEOUT) >= 0)
         && (responding.containsAll(expected) || waited.compareTo(PEER_TIMEOUT) >= 0);
   }
 

@@ -32,7 +32,7 @@ public record CloudNodeDiscoverySources(
     configured = List.copyOf(configured);
   }
 
-  SortedSet<IpAddress> all() {
+  public SortedSet<IpAddress> all() {
     var all = new TreeSet<>(recorded.get().keySet());
     all.addAll(configured);
     return all;

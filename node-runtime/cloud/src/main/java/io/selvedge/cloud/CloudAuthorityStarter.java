@@ -6,8 +6,11 @@ import com.typesafe.config.Config;
 import io.selvedge.authority.CloudAuthority;
 import io.selvedge.authority.ClusterSetRecordLookup;
 import io.selvedge.authority.files.AuthoritySettings;
+import io.selvedge.authority.files.DatabaseSecret;
 import io.selvedge.authority.files.RecordSigningKeyFile;
+import io.selvedge.authority.recovery.DatabaseMigration;
 import io.selvedge.bootstrap.CloudNodeDiscoverySources;
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
@@ -21,6 +24,7 @@ import io.selvedge.kube.operator.Operator;
 import io.selvedge.kube.operator.OperatorObjectCache;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Problem;
 import io.selvedge.node.EmbeddedAuthority;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.replication.trust.TrustedFabricView;
@@ -28,6 +32,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.TreeSet;
 
 /**
  * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its
@@ -37,6 +42,9 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
   @Override
   public EmbeddedAuthority open(NodeSettings node, EmbeddedAuthority.AuthorityDependencies host)
       throws IOException {
+    var active = node.dataDir().resolve("active");
+    AtomicFile.delete(active);
+    useDatabase(node, host);
     var settings = AuthoritySettings.of(node);
     var tokens = ServiceAccountJoinSettings.of(node, settings.directories());
     var lifetime =
@@ -54,15 +62,16 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
             new ClusterSetRecordLookup(host.view(), host.records()),
             host.publish(),
             exports == null ? objects : objects.andThen(exports));
-    authority.runInBackground(
+    authority.runWhileActive(
         "journal-watch", new JournalMonitor(authority::closedFile, host.problems()));
-    authority.restoreConsoleSessions(node.dataDir().resolve("console-sessions"));
-    var sockets = node.all().getString("authority.console-sockets");
-    if (!sockets.isEmpty()) {
-      authority.shareConsole(Path.of(sockets));
+    var state = settings.directories() == null ? node.dataDir() : settings.directories().state();
+    authority.startConsole(
+        state.resolve("console-sessions"), node.all().getString("authority.console-sockets"));
+    if (cluster != null) {
+      authority.runWhileActive("active-marker", () -> keepFile(active));
     }
     if (cluster != null) {
-      authority.runInBackground(
+      authority.runWhileActive(
           "operator",
           new Operator(
                   cluster.access(), objects, new OperatorCloudNodeAccess(authority, host, tokens))
@@ -71,15 +80,15 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
     var directories = settings.directories();
     if (directories != null) {
       var writer = cluster == null ? null : new KubeServiceImportWriter(cluster.access());
-      authority.runInBackground(
+      authority.runWhileActive(
           "global-services",
           new GlobalServiceSyncLoop(authority, host, node.dns(), writer, exports));
       var enrollment =
           TokenJoinServer.enrollment(
               new AuthorityDirectory(directories.state()), directories.intent(), host);
-      authority.runInBackground(
+      authority.runWhileActive(
           "revocations", new GossipedRevocationImportLoop(enrollment, host.view()));
-      authority.runInBackground(
+      authority.runWhileActive(
           "token-join", new TokenJoinServer(tokens, enrollment, node, host, authority::intent));
       var revoker = new OfflineEdgeRevoker(enrollment, host.problems(), System::nanoTime);
       authority.setOfflineEdgeRevoker((offline, reached) ->
@@ -92,11 +101,11 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
           cluster == null ? null : new ClusterSetTokenClient(cluster.access(), objects.tokens());
       var tokenFile = node.all().getString("authority.cluster-token-file");
       if (kubernetes != null || !tokenFile.isEmpty()) {
-        authority.runInBackground(
+        authority.runWhileActive(
             "cluster-join", ClusterSetJoinLoop.of(enrollment, tokenFile, kubernetes));
       }
       if (kubernetes != null) {
-        authority.runInBackground(
+        authority.runWhileActive(
             "cluster-objects",
             new ClusterObjectUpdateLoop(
                     enrollment,
@@ -116,9 +125,41 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
               lifetime,
               host.renewalSender(),
               node.enrollment());
-      authority.runInBackground("renewal", new CertificateRenewalLoop(renewer, host));
+      authority.runWhileActive("renewal", new CertificateRenewalLoop(renewer, host));
     }
     return authority;
+  }
+
+  /** Switches to the PostgreSQL database of the pod's Secret, if it has or ever had one. */
+  private static void useDatabase(NodeSettings node, EmbeddedAuthority.AuthorityDependencies host)
+      throws IOException {
+    if (node.all().hasPath("intent.kubernetes")) {
+      var secret = System.getenv(DatabaseSecret.VARIABLE);
+      var failure =
+          new DatabaseMigration(
+                  Path.of(node.all().getString("intent.state")),
+                  host.identity().subject().cluster(),
+                  host.identity().grant().name())
+              .run(secret == null ? null : Path.of(secret));
+      if (failure != null) {
+        host.problems()
+            .set(
+                "database",
+                Problem.error(
+                    "the authority still uses its embedded database: " + failure,
+                    "correct the database or its Secret, and then delete the authority's pod"));
+      }
+    }
+  }
+
+  /** Keeps the file by which the CLI finds the active pod, until the thread is interrupted. */
+  private static void keepFile(Path file) {
+    try {
+      Files.write(file, new byte[0]);
+      Thread.sleep(Long.MAX_VALUE);
+    } catch (IOException | InterruptedException _) {
+      var _ = file.toFile().delete();
+    }
   }
 
   private static CloudAuthority.Parameters parts(
@@ -126,7 +167,8 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
       throws IOException {
     var own = host.identity().grant();
     var cloud = new CloudNodeLookup(host.view());
-    var names = cloud.names();
+    // On Kubernetes, nodes are added to a running authority, and the chart checks their number.
+    var names = node.all().hasPath("intent.kubernetes") ? new TreeSet<String>() : cloud.names();
     names.add(own.name());
     return new CloudAuthority.Parameters(
         host.identity().subject().cluster(),

@@ -127,7 +127,7 @@ final class OfflineEdgeRevoker {
   private List<Outage> count(Map<String, NodeGrant> edges, long limit, long seconds)
       throws IOException {
     if (edges.isEmpty()) {
-      Files.deleteIfExists(file);
+      AtomicFile.delete(file);
       return List.of();
     }
     var before = read();

@@ -81,7 +81,7 @@ public record CaRollover(AuthorityDirectory authority) {
       case DROP -> {
         try (var files = Files.list(directory())) {
           for (var file : files.toList()) {
-            Files.delete(file);
+            AtomicFile.delete(file);
           }
         }
         AtomicFile.delete(directory());

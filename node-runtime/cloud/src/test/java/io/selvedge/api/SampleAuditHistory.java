@@ -70,7 +70,8 @@ public final class SampleAuditHistory {
     return new InMemoryAuthorityStatus(
         Map.of("edge1", END.minusSeconds(60)),
         List.of(Problem.error("a.yaml:1:1: is wrong", "fix it")),
-        "5e1f0c3a9b7d2e46");
+        "5e1f0c3a9b7d2e46",
+        List.of(new InMemoryAuthorityStatus.Authority("cloud1", "Up", true)));
   }
 
   /**

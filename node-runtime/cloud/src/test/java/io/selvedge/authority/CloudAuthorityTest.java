@@ -233,7 +233,8 @@ class CloudAuthorityTest {
       for (var address : addresses) {
         int number = managers.size();
         var singleton =
-            new SingletonLeaderElection("writer", active -> roleChanges.add(number + " " + active));
+            new SingletonLeaderElection(
+                "writer", (_, active) -> roleChanges.add(number + " " + active));
         var manager =
             startManager(
                 address,

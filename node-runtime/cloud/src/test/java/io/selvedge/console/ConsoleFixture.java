@@ -108,7 +108,7 @@ final class ConsoleFixture implements AutoCloseable {
     report(1, 2, TunnelStage.ESTABLISHED, 1);
     report(2, 1, TunnelStage.ESTABLISHED, 1);
     Supplier<InMemoryAuthorityStatus> live =
-        () -> new InMemoryAuthorityStatus(lastSeen, rejections, null);
+        () -> new InMemoryAuthorityStatus(lastSeen, rejections, null, List.of());
     var api =
         new AuthorityApiHandler(
             new JdbcAuditTrail(journal.reads()), now::get, live, this::diagnose);

@@ -31,6 +31,7 @@ public final class AtomicFile {
 
   /** Atomically writes bytes to a file, creating missing parent directories. */
   public static void write(Path file, byte[] content) throws IOException {
+    FileReplica.replicate(file, content, false);
     write(file, content, AtomicFile::create);
   }
 
@@ -46,7 +47,19 @@ public final class AtomicFile {
    * Atomically writes bytes to a file that only its owner can read, even while it is being written.
    */
   public static void writeSecret(Path file, byte[] content) throws IOException {
+    FileReplica.replicate(file, content, false);
+    writeLocalSecret(file, content);
+  }
+
+  /** Writes a secret file, but not its {@link FileReplica}. */
+  public static void writeLocalSecret(Path file, byte[] content) throws IOException {
     write(file, content, SecretFile::create);
+  }
+
+  /** Appends UTF-8 text to an existing file durably. A crash can leave a part of the text. */
+  public static void append(Path file, String text) throws IOException {
+    FileReplica.replicate(file, text.getBytes(StandardCharsets.UTF_8), true);
+    Files.writeString(file, text, StandardOpenOption.APPEND, StandardOpenOption.DSYNC);
   }
 
   private interface ChannelFactory {
@@ -103,6 +116,9 @@ public final class AtomicFile {
    * the file does not exist.
    */
   public static void delete(Path file) throws IOException {
+    if (Files.exists(file)) {
+      FileReplica.replicate(file, null, false);
+    }
     if (Files.deleteIfExists(file)) {
       sync(directory(file));
     }

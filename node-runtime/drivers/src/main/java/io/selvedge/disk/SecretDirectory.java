@@ -9,6 +9,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
 import java.util.Objects;
 
 /**
@@ -75,8 +76,13 @@ public record SecretDirectory(Path target) {
   /** Flushes all staged files to disk and then renames the staging directory to the target. */
   public void finish() throws IOException {
     try (var files = Files.list(stagingDir())) {
-      for (var file : files.toList()) {
+      for (var file :
+          files
+              .filter(Files::isRegularFile)
+              .sorted(Comparator.reverseOrder())
+              .toList()) { // keys before certificates
         AtomicFile.sync(file);
+        FileReplica.replicate(target.resolve(file.getFileName()), Files.readAllBytes(file), false);
       }
     }
     AtomicFile.sync(stagingDir());

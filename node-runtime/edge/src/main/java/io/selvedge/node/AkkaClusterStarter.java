@@ -305,11 +305,13 @@ final class AkkaClusterStarter implements AutoCloseable {
   private void updateSeeds(AkkaClusterManager running, TrustedFabricView view) {
     var current = view.nodeGrant(identity.subject());
     var own = current == null ? identity.grant() : current;
+    var open = authority;
     running.update(
         (own.isEdge() ? view.grants() : view.cloudGrants())
             .values().stream()
                 .map(grant -> grant.payload())
                 .filter(grant -> AkkaClusterSettings.shareCluster(own, grant))
+                .filter(grant -> open == null || !open.isAlone() || grant.equals(own))
                 .map(NodeGrant::fabricAddress)
                 .toList());
     if (current != null) {

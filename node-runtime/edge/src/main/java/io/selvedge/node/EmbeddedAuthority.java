@@ -37,6 +37,9 @@ public interface EmbeddedAuthority extends AutoCloseable {
   /** Returns the authority's component, which runs in this node's Akka cluster member. */
   AkkaClusterComponent component();
 
+  /** Returns whether no other node can use the journal, whatever the records say. */
+  boolean isAlone();
+
   /** Returns the sink for node reports, which works while the Akka cluster member is running. */
   AuditReportSink reports();
 

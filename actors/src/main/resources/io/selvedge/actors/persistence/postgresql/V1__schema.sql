@@ -74,8 +74,18 @@ CREATE TABLE akka_projection_management (
 -- One row: the fabric that this journal belongs to.
 CREATE TABLE authority (
   only_row BOOLEAN DEFAULT TRUE PRIMARY KEY CHECK (only_row),
-  fabric VARCHAR(255) NOT NULL
+  fabric VARCHAR(255) NOT NULL,
+  active VARCHAR(255) -- the only node that may change authority_file
 );
+
+-- The encrypted files of the authority directory, if its nodes share it.
+CREATE TABLE authority_file (
+  ordering BIGSERIAL PRIMARY KEY,
+  path VARCHAR(1024) NOT NULL,
+  appended BOOLEAN NOT NULL,
+  content BYTEA NOT NULL
+);
+CREATE INDEX authority_file_path ON authority_file (path);
 
 -- The cloud nodes that opened this journal, and when each was last a member of the cluster.
 CREATE TABLE authority_node (

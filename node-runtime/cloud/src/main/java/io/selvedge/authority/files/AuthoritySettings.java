@@ -12,6 +12,7 @@ import io.selvedge.authority.files.AuthorityDirectories.KubernetesSource;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.node.settings.NodeSettings;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
@@ -43,13 +44,15 @@ public record AuthoritySettings(
     try {
       var directories = config.hasPath("intent") ? directories(config) : null;
       var journal =
-          JournalSettings.parse(
-              required(config, "authority.journal"),
-              config.getString("authority.password-file"),
-              node.dataDir());
+          directories != null && AuthorityFiles.isShared(directories.state())
+              ? DatabaseSecret.in(directories.state()).journal()
+              : JournalSettings.parse(
+                  required(config, "authority.journal"),
+                  config.getString("authority.password-file"),
+                  node.dataDir());
       var retention = new AuditRetention(config.getDuration("authority.audit-retention"));
       return new AuthoritySettings(journal, retention, key(node, directories), directories);
-    } catch (ConfigException invalid) {
+    } catch (ConfigException | IOException invalid) {
       throw new IllegalArgumentException("selvedge.node: " + invalid.getMessage(), invalid);
     }
   }

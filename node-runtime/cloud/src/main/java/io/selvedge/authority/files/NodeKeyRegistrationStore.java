@@ -128,7 +128,7 @@ public record NodeKeyRegistrationStore(Path directory) {
   /** Sets the most privileged role that a node's labels may give it. Needs no lock. */
   public void approve(String node, PrivilegeLevel level) throws IOException {
     if (level == PrivilegeLevel.EDGE) {
-      Files.deleteIfExists(directory.resolve(node + ROLE_SUFFIX));
+      AtomicFile.delete(directory.resolve(node + ROLE_SUFFIX));
     } else {
       AtomicFile.write(directory.resolve(node + ROLE_SUFFIX), level.name());
     }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -86,7 +85,7 @@ final class ChecksummedLog {
       AtomicFile.writeSecret(path, text(all.get()));
       limit = Math.min(Files.size(path) * 3 / 2 + COMPACTION_SLACK, LENGTH_MAX);
     } else if (!appended.isEmpty()) {
-      Files.writeString(path, appended, StandardOpenOption.APPEND, StandardOpenOption.DSYNC);
+      AtomicFile.append(path, appended);
     }
     sizeLimit = limit;
   }

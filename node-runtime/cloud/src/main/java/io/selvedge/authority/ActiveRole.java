@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.authority;
+
+import io.selvedge.authority.files.AuthorityFiles;
+import io.selvedge.failure.FailureReporter;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Makes a standby authority node the active one when the cluster singleton moves to it.
+ *
+ * <p>Like a Kubernetes controller that loses its lease, a node that loses the role exits, so that
+ * no state of that time survives. Its tunnels stay up.
+ */
+final class ActiveRole {
+  /** Keeps the copy of a standby so recent that a failover writes only a few files. */
+  private static final Duration DOWNLOAD_INTERVAL = Duration.ofMinutes(5);
+
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  /** Less than the time after which another node takes over from a suspended process. */
+  private static final Duration LEASE = Duration.ofSeconds(10);
+
+  private final FailureReporter failure = FailureReporter.ofAuthority();
+  private final Semaphore changes = new Semaphore(0);
+  private volatile boolean elected;
+  private volatile long confirmedAt = System.nanoTime();
+
+  void setElected(boolean now) {
+    elected = now;
+    changes.release();
+  }
+
+  /** Returns false after a pause of the process, until the database has confirmed the role. */
+  boolean isConfirmed() {
+    return System.nanoTime() - confirmedAt < LEASE.toNanos();
+  }
+
+  /** Runs until the thread is interrupted, and throws after the role was lost. */
+  void run(AuthorityFiles files, Runnable activate, Runnable deactivate) {
+    try {
+      while (!tryToActivate(files, activate)) {
+        var _ =
+            changes.tryAcquire(
+                (elected ? CHECK_INTERVAL : DOWNLOAD_INTERVAL).toMillis(), TimeUnit.MILLISECONDS);
+      }
+      while (elected && mayBeOwner(files)) {
+        confirmedAt = System.nanoTime();
+        var _ = changes.tryAcquire(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      }
+      deactivate.run();
+      Thread.sleep(LEASE); // A node that shuts down loses the role too, and interrupts this thread.
+      throw new IllegalStateException("another node may have become the active authority");
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private boolean tryToActivate(AuthorityFiles files, Runnable activate) {
+    boolean takesOver = elected;
+    try {
+      if (takesOver) {
+        files.store().claim();
+      }
+      files.download();
+      failure.clear();
+      if (takesOver) {
+        confirmedAt = System.nanoTime();
+        activate.run();
+      }
+      return takesOver;
+    } catch (IOException failed) {
+      if (takesOver) {
+        failure.retrying("failed to become the active authority", failed);
+      }
+      return false;
+    }
+  }
+
+  /** The operator needs no database, so an outage does not end the role. */
+  private static boolean mayBeOwner(AuthorityFiles files) {
+    try {
+      return files.store().isOwner();
+    } catch (IOException _) {
+      return true;
+    }
+  }
+}
