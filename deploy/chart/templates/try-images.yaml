@@ -49,7 +49,7 @@ spec:
       need() { [ -e "$SELVEDGE_DATABASE/$2" ] || { echo "the Secret selvedge/$1 does not exist or has no key $2; see docs/how-to/high-availability.md" >&2; exit 1; }; }
       need {{ $secret }} uri
       {{ with $.Values.cluster.databaseCASecret }}need {{ . }} ca.crt{{ end }}
-      exec selvedge authority check-database --fabric {{ .Values.cluster.name }}
+      exec selvedge authority check-database --fabric {{ $.Values.cluster.name }}
     env: [{{ toJson $database.env }}]
     volumeMounts: [{{ toJson $database.mount }}]
     terminationMessagePolicy: FallbackToLogsOnError
