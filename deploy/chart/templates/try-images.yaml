@@ -26,7 +26,7 @@ spec:
   imagePullSecrets: [{{ range $.Values.image.pullSecrets }}{ name: {{ quote . }} }, {{ end }}]
   {{- if $secret }}
   dnsPolicy: {{ $database.dnsPolicy }}
-  volumes: [{{ toJson $database.volume }}]
+  volumes: [{{ toJson $database.volume }}, { name: tmp, emptyDir: { medium: Memory } }]
   {{- end }}
   containers:
   {{- range $name, $try := dict
@@ -51,7 +51,7 @@ spec:
       {{ with $.Values.cluster.databaseCASecret }}need {{ . }} ca.crt{{ end }}
       exec selvedge authority check-database --fabric {{ $.Values.cluster.name }}
     env: [{{ toJson $database.env }}]
-    volumeMounts: [{{ toJson $database.mount }}]
+    volumeMounts: [{{ toJson $database.mount }}, { name: tmp, mountPath: /tmp }]
     terminationMessagePolicy: FallbackToLogsOnError
     securityContext: {{ include "selvedge.restricted" $ }}
   {{- end }}
