@@ -167,6 +167,7 @@ class ChartIT {
           cluster.moreAuthorityNodes={b,c}   | cluster.databaseSecret is missing
           cluster.moreAuthorityNodes={b,cloud1} | contain a Node twice
           cluster.authorityNode=a,cluster.moreAuthorityNodes={b,cloud1} | contains the connector cloud1
+          backup.schedule=@daily             | needs backup.volume
           agent.image.digest=0123            | does not match pattern
           image.tag=20260101                 | want string
           strongswan.image.tag=5.9.9         | refers to a FabEdge image

@@ -19,14 +19,12 @@ import io.selvedge.cli.support.ConfirmationPrompt;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
-import io.selvedge.enrollment.CaRollover;
 import io.selvedge.file.SecretFile;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.TextFormatting;
 import io.selvedge.node.RevocationReceiver;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecordException;
@@ -36,7 +34,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -254,11 +251,7 @@ final class ReplaceKeyCommand extends CliCommand {
         throw CommandException.failed("the new key has not signed all records");
       }
       Thread.sleep(GOSSIP_TIME);
-      RecordBundleFile.write(
-          authority.path().resolve(AuthorityDirectories.TRUST_FILE), List.of(bundle));
-      // The old key yields the secrets of automatic invitations, and its thief has the CA too.
-      authority.invitations().deleteUnused();
-      new CaRollover(authority).start(Instant.now());
+      authority.renewSecrets(bundle);
       for (var revocation : revocations) {
         var _ = NodeSocketClient.line(socket, RevocationReceiver.request(revocation));
       }

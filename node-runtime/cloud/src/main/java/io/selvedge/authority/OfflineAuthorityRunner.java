@@ -222,6 +222,7 @@ public final class OfflineAuthorityRunner {
       SignedRecord record, String node, SortedSet<RecordSubjectId> connectors) {
     return switch (record.decodePayload()) {
       case TrustBundle _, FabricSettings _ -> true;
+      case Revocation revocation -> revocation.holder() == null; // of a replaced authority
       case NodeGrant grant ->
           grant.name().equals(node)
               || grant.roles().contains(NodeRole.CLOUD)

@@ -216,6 +216,21 @@ public record AuthorityDirectory(Path path) {
     return clusterSet().read().state();
   }
 
+  /**
+   * Starts to replace all that a thief of this directory has besides the key: the unused
+   * invitations and cluster tokens, and the CA.
+   *
+   * @param trust the bundle that lists the new key
+   */
+  public void renewSecrets(SignedRecord trust) throws IOException {
+    try (var _ = lock()) {
+      RecordBundleFile.write(path.resolve(AuthorityDirectories.TRUST_FILE), List.of(trust));
+      invitations().deleteUnused();
+      new ClusterSetTokenManager(this).store().deleteUnused();
+    }
+    new CaRollover(this).start(Instant.now());
+  }
+
   /** Returns the store of this authority's invitations. */
   public InvitationStore invitations() {
     return new InvitationStore(path.resolve("invitations"));

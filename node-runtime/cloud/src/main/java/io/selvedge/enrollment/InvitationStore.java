@@ -64,7 +64,7 @@ public record InvitationStore(Path directory) {
   }
 
   /** Deletes the invitations that no host has used. */
-  public void deleteUnused() throws IOException {
+  void deleteUnused() throws IOException {
     for (var invitation : all().values()) {
       if (invitation.usedBy() == null) {
         delete(invitation.node());

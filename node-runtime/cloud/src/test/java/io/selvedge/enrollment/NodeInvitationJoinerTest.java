@@ -173,6 +173,27 @@ class NodeInvitationJoinerTest {
   }
 
   @Test
+  void keyReplacementCancelsUnusedInvitationsAndClusterTokens() throws Exception {
+    var manual = invite("edge2");
+    var issuer =
+        new InvitationIssuer(
+            enrollment,
+            manual.addresses(),
+            NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+    var authority = enrollment.authority();
+    var tokens = new ClusterSetTokenManager(authority);
+    var stolen = tokens.invite("wuhan", issuer.endpoint(), null, Instant.now());
+
+    authority.renewSecrets(authority.trust());
+
+    assertThatThrownBy(() -> join(manual, "thief")).isInstanceOf(IOException.class);
+    assertThat(authority.invitations().all()).isEmpty();
+    assertThat(tokens.invite("wuhan", issuer.endpoint(), null, Instant.now()).text())
+        .isNotEqualTo(stolen.text());
+    assertThat(new CaRollover(authority).step()).isEqualTo(CaRollover.RolloverStep.ADD);
+  }
+
+  @Test
   void renewsInvitationsOfPendingNodesButNotRevokedNodes() throws Exception {
     var manual = invite("edge2");
     var issuer =

@@ -296,12 +296,8 @@ public record AuthorityRebuilder(AuthorityStorage location, List<SignedRecord> s
             updated.storedRecords.stream()
                 .filter(record -> trust.isActiveAuthority(record.writer()))
                 .toList());
-    var records = new ArrayList<>(OfflineAuthorityRunner.recordsFor(location.node(), newest));
-    newest.stream()
-        .filter(record -> record.type().equals(RecordType.REVOCATION))
-        .filter(record -> record.writer().equals(location.root()))
-        .forEach(records::add);
-    RecordBundleFile.write(location.recordsFile(), records);
+    RecordBundleFile.write(
+        location.recordsFile(), OfflineAuthorityRunner.recordsFor(location.node(), newest));
   }
 
   /**
