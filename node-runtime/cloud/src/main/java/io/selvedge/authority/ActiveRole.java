@@ -66,6 +66,9 @@ final class ActiveRole {
         files.store().claim();
       }
       files.download();
+      if (takesOver && files.isReplacingKey()) {
+        files.upload();
+      }
       failure.clear();
       if (takesOver) {
         confirmedAt = System.nanoTime();

@@ -88,9 +88,14 @@ public record AuthorityFiles(Path directory, JdbcFileStore store) {
       if (!chunk.appended()) {
         file.reset();
       }
-      var sealed = chunk.content();
-      var text = Arrays.copyOfRange(sealed, NONCE_BYTES, sealed.length);
-      file.writeBytes(run(Cipher.DECRYPT_MODE, key, chunk.path(), sealed, text));
+      try {
+        file.writeBytes(decrypt(key, chunk));
+      } catch (IOException mismatch) {
+        if (!isReplacingKey()) {
+          throw mismatch;
+        }
+        file.writeBytes(decrypt(key(AuthorityDirectories.PREVIOUS_KEY), chunk));
+      }
     }
     if (files.isEmpty()) {
       throw new IOException(
@@ -120,8 +125,17 @@ public record AuthorityFiles(Path directory, JdbcFileStore store) {
     }
   }
 
+  /** Returns whether the database may have files that the previous key has encrypted. */
+  public boolean isReplacingKey() {
+    return Files.exists(directory.resolve(AuthorityDirectories.PREVIOUS_KEY));
+  }
+
   private byte[] key() throws IOException {
-    var pem = SecretFile.text(directory.resolve(AuthorityDirectories.KEY_FILE));
+    return key(AuthorityDirectories.KEY_FILE);
+  }
+
+  private byte[] key(String file) throws IOException {
+    var pem = SecretFile.text(directory.resolve(file));
     return Digests.hmacSha256(pem.getBytes(StandardCharsets.UTF_8))
         .doFinal("authority files".getBytes(StandardCharsets.UTF_8));
   }
@@ -134,6 +148,12 @@ public record AuthorityFiles(Path directory, JdbcFileStore store) {
     sealed.writeBytes(nonce);
     sealed.writeBytes(run(Cipher.ENCRYPT_MODE, key, path, nonce, content));
     return new Chunk(path, append, sealed.toByteArray());
+  }
+
+  private static byte[] decrypt(byte[] key, Chunk chunk) throws IOException {
+    var sealed = chunk.content();
+    var text = Arrays.copyOfRange(sealed, NONCE_BYTES, sealed.length);
+    return run(Cipher.DECRYPT_MODE, key, chunk.path(), sealed, text);
   }
 
   private static byte[] run(int mode, byte[] key, String path, byte[] nonce, byte[] text)

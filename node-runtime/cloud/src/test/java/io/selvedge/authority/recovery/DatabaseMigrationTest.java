@@ -111,6 +111,28 @@ class DatabaseMigrationTest {
   }
 
   @Test
+  void readsFilesOfThePreviousKeyOnlyWhileTheKeyIsReplaced() throws Exception {
+    assertThat(migration(first).run(secret)).isNull();
+    assertThat(migration(second).run(secret)).isNull();
+    var files = AuthorityFiles.of(first);
+    files.store().claim();
+    Files.move(first.resolve("authority.key"), first.resolve(".previous.key"));
+    AtomicFile.writeSecret(first.resolve("authority.key"), "new");
+    AtomicFile.write(first.resolve("log"), "encrypted with the new key");
+    files.download();
+
+    Files.move(first.resolve(".previous.key"), first.resolve(".saved"));
+    assertThatIOException().isThrownBy(files::download).withMessageContaining("another key");
+    files.upload();
+    files.download();
+
+    assertThat(first.resolve("ca.key")).hasContent("private key of the CA");
+    assertThatIOException()
+        .isThrownBy(AuthorityFiles.of(second)::download)
+        .withMessageContaining("another key");
+  }
+
+  @Test
   void keepsEmbeddedJournalUntilTheSecretIsRight() throws Exception {
     Files.delete(secret.resolve("password"));
     assertThat(migration(first).run(secret)).contains("rejected the login").doesNotContain("wrong");
