@@ -118,6 +118,25 @@ public sealed interface Payload
       backbone = ImmutableCopies.sortedSet(backbone);
     }
 
+    /** Returns a copy with another name and other pod CIDRs. */
+    public NodeGrant with(String newName, SortedSet<Cidr> newPodCidrs) {
+      return new NodeGrant(
+          newName,
+          roles,
+          site,
+          zone,
+          region,
+          fabricAddress,
+          newPodCidrs,
+          publicAddresses,
+          communities,
+          backbone,
+          recordKey,
+          ikeKey,
+          access,
+          publicPort);
+    }
+
     public boolean isEdge() {
       return roles.contains(NodeRole.EDGE);
     }

@@ -147,22 +147,7 @@ public final class IncrementalPlanner {
     }
     var payload = trusted.payload();
     return new TrustedPayload<>(
-        new NodeGrant(
-            payload.name(),
-            payload.roles(),
-            payload.site(),
-            payload.zone(),
-            payload.region(),
-            payload.fabricAddress(),
-            config.supported(payload.podCidrs()),
-            payload.publicAddresses(),
-            payload.communities(),
-            payload.backbone(),
-            payload.recordKey(),
-            payload.ikeKey(),
-            payload.access(),
-            payload.publicPort()),
-        trusted.record());
+        payload.with(payload.name(), config.supported(payload.podCidrs())), trusted.record());
   }
 
   private static SortedSet<IpAddress> rateLimitExempt(NodeGrant own, TrustedFabricView view) {

@@ -7,10 +7,15 @@ import io.selvedge.actors.backup.BackupRow;
 import io.selvedge.actors.backup.BackupRowSource;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.fabric.FabricEvent;
+import io.selvedge.actors.fabric.FabricEvent.NodeAdded;
 import io.selvedge.actors.persistence.PersistenceIds;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Set;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,59 +25,76 @@ import org.jspecify.annotations.Nullable;
  * the results of their first run have been recovered from the nodes.
  */
 public final class BackupRestoreEventAppender implements BackupRowSource {
-  /** The manifests of the events that set the authority's epoch. */
-  private static final Set<String> EPOCH_EVENTS =
-      Set.of(FabricEvent.Created.class.getName(), FabricEvent.EpochStarted.class.getName());
+  /**
+   * Exchanges the uids of two node names, and with them their addresses and keys. The next intent
+   * lacks the previous name, and so revokes any keys that the new name had.
+   *
+   * @param nodeUid the uid of the new name, in case the backup is older than that node
+   */
+  public record Rename(String from, String to, String nodeUid) {}
 
   private final BackupRowSource backup;
   private final EventRowCodec events;
   private final Instant now;
+  private final @Nullable Rename rename;
+  private final Map<String, NodeAdded> members = new HashMap<>();
+  private @Nullable Queue<FabricEvent> appended;
   private BackupRow.@Nullable Event last;
   private long epoch;
-  private boolean ended;
 
-  public BackupRestoreEventAppender(BackupRowSource backup, EventRowCodec events, Instant now) {
+  public BackupRestoreEventAppender(
+      BackupRowSource backup, EventRowCodec events, Instant now, @Nullable Rename rename) {
     this.backup = backup;
     this.events = events;
     this.now = now;
+    this.rename = rename;
+  }
+
+  /** Returns the new epoch. Call this method after the last row. */
+  public long epoch() {
+    return epoch + 1;
   }
 
   @Override
   public @Nullable BackupRow next() throws IOException {
-    var row = ended ? null : backup.next();
-    ended = row == null;
-    if (row instanceof BackupRow.Event event && isFabricEvent(event)) {
-      trackEpoch(event);
+    if (appended == null) {
+      var row = backup.next();
+      if (row instanceof BackupRow.Event event
+          && event.entity().startsWith(PersistenceIds.prefix(EntityKind.FABRIC))) {
+        track(event);
+      }
+      if (row != null) {
+        return row;
+      }
+      appended = newEvents();
     }
-    return row == null ? newEpochRow() : row;
+    if (last == null || appended.isEmpty()) {
+      return null;
+    }
+    var event = new JournaledEvent(PersistenceIds.of(last.entity()), appended.remove());
+    last = events.row(event, last.number() + 1, now, "import");
+    return last;
   }
 
-  private static boolean isFabricEvent(BackupRow.Event row) {
-    return row.entity().startsWith(PersistenceIds.prefix(EntityKind.FABRIC));
-  }
-
-  private void trackEpoch(BackupRow.Event row) {
+  private void track(BackupRow.Event row) {
     last = row;
-    if (EPOCH_EVENTS.contains(row.content().manifest())) {
-      epoch =
-          switch (events.journaled(row).event()) {
-            case FabricEvent.Created created -> created.epoch();
-            case FabricEvent.EpochStarted started -> started.epoch();
-            default -> epoch;
-          };
+    switch (events.journaled(row).event()) {
+      case FabricEvent.Created created -> epoch = created.epoch();
+      case FabricEvent.EpochStarted started -> epoch = started.epoch();
+      case NodeAdded added -> members.put(added.name(), added);
+      default -> {}
     }
   }
 
-  private @Nullable BackupRow newEpochRow() {
-    var cluster = last;
-    last = null;
-    return cluster == null
-        ? null
-        : events.row(
-            new JournaledEvent(
-                PersistenceIds.of(cluster.entity()), new FabricEvent.EpochStarted(epoch + 1)),
-            cluster.number() + 1,
-            now,
-            "import");
+  private Queue<FabricEvent> newEvents() {
+    var all = new ArrayDeque<FabricEvent>();
+    all.add(new FabricEvent.EpochStarted(epoch()));
+    if (rename instanceof Rename(var from, var to, var nodeUid)) {
+      var moved = Objects.requireNonNull(members.get(from), "the backup lacks its own node");
+      var replaced = members.getOrDefault(to, new NodeAdded(to, nodeUid, moved.revision()));
+      all.add(new NodeAdded(to, moved.uid(), moved.revision()));
+      all.add(new NodeAdded(from, replaced.uid(), replaced.revision()));
+    }
+    return all;
   }
 }

@@ -52,7 +52,7 @@ public final class EventRowCodec {
   }
 
   /** Converts one event to a journal row with the given sequence number. */
-  BackupRow row(JournaledEvent journaled, long number, Instant at, String writer) {
+  BackupRow.Event row(JournaledEvent journaled, long number, Instant at, String writer) {
     var entity = journaled.entity();
     return new BackupRow.Event(
         PersistenceIds.of(entity).id(),

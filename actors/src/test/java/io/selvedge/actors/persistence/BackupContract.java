@@ -168,7 +168,8 @@ abstract class BackupContract {
     fill(from, scenario.backup());
     var to = to(directory.resolve("to"));
     var events = new EventRowCodec(system());
-    var restored = new BackupRestoreEventAppender(reader(export(from)), events, HEADER.takenAt());
+    var restored =
+        new BackupRestoreEventAppender(reader(export(from)), events, HEADER.takenAt(), null);
     JournalBackups.restore(to, modeCheck("c1"), restored);
     var read =
         rows(export(to)).stream().map(row -> events.journaled((BackupRow.Event) row)).toList();

@@ -3,6 +3,7 @@
 package io.selvedge.cli;
 
 import io.selvedge.actors.persistence.JdbcFileStore;
+import io.selvedge.actors.serialization.BackupRestoreEventAppender.Rename;
 import io.selvedge.authority.files.DatabaseSecret;
 import io.selvedge.authority.recovery.AuthorityRebuilder;
 import io.selvedge.authority.recovery.AuthorityStorage;
@@ -16,6 +17,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -103,6 +106,17 @@ final class AuthorityCommand extends CommandGroup {
       @Mixin AuthorityOptions options,
       @Mixin PassphraseOptions key,
       @Mixin DryRunOption dryRun,
+      @Option(
+              names = "--node-uid",
+              hidden = true,
+              description = "UID of this pod's Node, which takes over the node in the backup.")
+          @Nullable String nodeUid,
+      @Option(
+              names = "--revoked",
+              hidden = true,
+              defaultValue = "",
+              description = "Names of the nodes that are revoked, in lines.")
+          String revoked,
       @Parameters(
               paramLabel = "FILE",
               description = "Backup file created by 'selvedge authority export'.")
@@ -116,13 +130,20 @@ final class AuthorityCommand extends CommandGroup {
           "would restore %s into journal %s, which must be empty"
               .formatted(file, location.journal()));
     }
-    long rows = location.restore(file, key.passphrase());
+    var from = options.identity().grant().name();
+    var to = location.node();
+    var rename = nodeUid == null || from.equals(to) ? null : new Rename(from, to, nodeUid);
+    long rows = location.restore(file, key.passphrase(), rename);
     CommandResultPrinter.print(
         out(),
         ("restored %s into journal %s: %,d rows, including one that starts a new epoch"
                 + " (a generation of records that supersedes all earlier versions)")
             .formatted(file, location.journal(), rows),
         restoreDirectory(location, AuthorityRebuilder.read(location)));
+    if (nodeUid != null) {
+      new AuthorityDirectory(Objects.requireNonNull(location.directories()).state())
+          .resume(from, to, revoked.lines().toList());
+    }
     CommandResultPrinter.printNextSteps(
         out(),
         "start the cloud nodes; the authority republishes its records with higher version numbers",

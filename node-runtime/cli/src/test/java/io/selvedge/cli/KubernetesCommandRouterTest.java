@@ -33,6 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 class KubernetesCommandRouterTest {
   private static final String PODS = "GET /api/v1/namespaces/selvedge/pods\\?labelSelector=[^,&]*";
   private static final String FABRICS = "GET /apis/selvedge.io/v1alpha1/fabrics";
+  private static final String NODES = "GET /api/v1/nodes\\?.*";
+  private static final String CONFIG = "etc/selvedge/node.conf";
+  private static final String AUTHORITY_KEY = "var/lib/selvedge/authority/authority.key";
+  private static final String KEY = "0123456789".repeat(20_000);
 
   @TempDir Path directory;
   private FakeExecServer server;
@@ -114,38 +118,104 @@ class KubernetesCommandRouterTest {
 
   @Test
   void restoresABackupOnlyToAHostThatHasLostItsFiles() throws IOException {
-    var files = List.of("etc/selvedge/node.conf", "var/lib/selvedge/authority/ca.key");
-    var old = directory.resolve("old");
-    var replacement = Files.createDirectory(directory.resolve("new"));
-    var key = "0123456789".repeat(20_000);
-    for (var file : List.of(files.get(0), files.get(1), "tmp/unrelated")) {
-      Files.createDirectories(old.resolve(file).getParent());
-      Files.writeString(old.resolve(file), key);
-    }
-    var backup = directory.resolve("backup.tar");
-    usePodRoot(old);
-    program("selvedge", "echo rows >$3");
-    assertThat(run("backup " + backup).code()).isZero();
+    var backup = backUp("cloud1");
     assertFails("restore " + backup, 4, "still has its files");
 
+    var replacement = Files.createDirectory(directory.resolve("new"));
     usePodRoot(replacement);
     assertThat(run("restore --dry-run " + backup).out()).contains("would restore");
     assertThat(replacement).isEmptyDirectory();
     program("selvedge", "echo the import failed >&2; exit 1");
     assertFails("restore " + backup, 1, "the import failed");
-    assertThat(replacement.resolve(files.getFirst())).doesNotExist();
+    assertThat(replacement.resolve("etc/selvedge")).isEmptyDirectory();
+    assertThat(replacement.resolve("var/lib/selvedge")).isEmptyDirectory();
 
-    program("selvedge", "[ -s $4 ] && cp $5 imported");
+    program("selvedge", "[ -s $4 ] && cp $9 imported");
     assertThat(run("restore " + backup).out()).contains("restored the backup");
     assertThat(replacement.resolve("imported")).hasContent("rows");
-    files.forEach(file -> assertThat(replacement.resolve(file)).hasContent(key));
+    assertThat(replacement.resolve(CONFIG)).hasContent(config("cloud1"));
+    assertThat(replacement.resolve(AUTHORITY_KEY)).hasContent(KEY);
+  }
+
+  @Test
+  void restoresUnderAnotherNameOnlyAfterThePreviousNodeIsDeleted() throws IOException {
+    var backup = backUp("cloud0");
+    var agent = directory.resolve("agent");
+    write(agent.resolve(CONFIG), "the settings of a cloud agent");
+    write(agent.resolve("etc/selvedge/enrollment/node-uid"), "uid-1");
+    usePodRoot(agent);
+    program("selvedge", "echo \"$6 $8\" >arguments");
+    var cloud1 = "{'metadata': {'name': 'cloud1', 'uid': 'uid-1'}}";
+    server.responses.put("GET /api/v1/nodes/cloud1", cloud1.replace('\'', '"'));
+    server.responses.put("GET .*/configmaps/revoked", "{\"data\": {\"nodes\": \"edge7\\nedge8\"}}");
+    server.responses.put(NODES, list("{'metadata': {'name': 'cloud0'}}," + cloud1));
+    assertFails("restore " + backup, 4, "the keys of cloud0, whose Node still exists");
+    assertThat(agent.resolve(CONFIG)).hasContent("the settings of a cloud agent");
+
+    server.responses.put(NODES, list(cloud1));
+    assertThat(run("restore " + backup).out()).contains("restored the backup");
+    assertThat(agent.resolve("arguments")).hasContent("uid-1 edge7\nedge8");
+    assertThat(agent.resolve(CONFIG)).hasContent(config("cloud1"));
+    assertThat(agent.resolve("etc/selvedge/enrollment/node-uid")).doesNotExist();
+    assertThat(server.requests)
+        .anyMatch(request -> request.matches("DELETE .*/pods/pod-cloud1 .*"));
+  }
+
+  @Test
+  void restoresTheJournalOnlyIntoAnEmptyDatabase() throws IOException {
+    var backup = backUp("cloud1");
+    var root = directory.resolve("old");
+    write(root.resolve("var/lib/selvedge/authority/.database/node"), "cloud1");
+    write(root.resolve("etc/selvedge/enrollment/record.key"), "newer than the backup");
+    write(root.resolve("rows"), "");
+    usePodRoot(root, "SELVEDGE_DATABASE=/secret");
+    program("selvedge", "case $2$3 in *--fabric) [ ! -e rows ] ;; import*) touch imported ;; esac");
+    assertFails("restore " + backup, 4, "the database is not empty");
+
+    Files.delete(root.resolve("rows"));
+    assertThat(run("restore " + backup).code()).isZero();
+    assertThat(root.resolve("imported")).exists();
+    assertThat(root.resolve("var/lib/selvedge/authority/.database")).doesNotExist();
+    assertThat(root.resolve("etc/selvedge/enrollment/record.key"))
+        .hasContent("newer than the backup");
+
+    var reinstalled = directory.resolve("reinstalled");
+    write(reinstalled.resolve("rows"), "");
+    usePodRoot(reinstalled, "SELVEDGE_DATABASE=/secret");
+    assertThat(run("restore " + backup).code()).isZero();
+    assertThat(reinstalled.resolve(AUTHORITY_KEY)).hasContent(KEY);
+    assertThat(reinstalled.resolve("imported")).as("the database is used as it is").doesNotExist();
+  }
+
+  /** Takes a backup of a pod whose files belong to the given node. */
+  private Path backUp(String node) throws IOException {
+    var old = directory.resolve("old");
+    write(old.resolve(CONFIG), config(node));
+    write(old.resolve(AUTHORITY_KEY), KEY);
+    write(old.resolve("tmp/unrelated"), "");
+    var backup = directory.resolve("backup.tar");
+    usePodRoot(old);
+    program("selvedge", "[ $2 != export ] || echo rows >$3");
+    assertThat(run("backup " + backup).code()).isZero();
+    server.responses.put(NODES, list(""));
+    return backup;
+  }
+
+  private static String config(String node) {
+    return "name = \"%s\", enrollment = \"/etc/selvedge/enrollment\"".formatted(node);
+  }
+
+  private static void write(Path file, String content) throws IOException {
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, content);
   }
 
   /** Makes the scripts of backup and restore use a directory instead of the pod's root. */
-  private void usePodRoot(Path root) throws IOException {
+  private void usePodRoot(Path root, String... environment) throws IOException {
     program(
         "bash",
-        "[[ $2 = 'cd /'$'\\n'* ]] && cd %s && exec /bin/bash $1 \"${2#cd /}\"".formatted(root));
+        "[[ $2 = 'cd /'$'\\n'* ]] && cd %s && exec env %s /bin/bash $1 \"${2#cd /}\" \"${@:3}\""
+            .formatted(root, String.join(" ", environment)));
   }
 
   @Test

@@ -6,7 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.enrollment.AuthorityDirectory;
+import io.selvedge.model.Cidr;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.install.HostInstaller;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.postgres.PostgresExtension;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
@@ -27,6 +32,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -116,6 +122,62 @@ class RunbooksTest {
     runSection("Recover from a lost CA");
     assertThat(RunbookFabric.issuer(hostPath("cloud1", "/etc/selvedge/enrollment")))
         .isEqualTo(next);
+  }
+
+  /**
+   * Runs the import of {@code selvedge restore}. The backup is older than the revocation of edge3,
+   * and edge4 is offline throughout.
+   */
+  @Test
+  void movesTheAuthorityToANodeWithAnotherName() throws Exception {
+    enroll(1);
+    var intent = hostPath("cloud1", "/etc/selvedge/intent");
+    var authority = new AuthorityDirectory(hostPath("cloud1", AUTHORITY));
+    var config = hostPath("cloud1", CONFIG);
+    var backup = hostPath("cloud1", "/backup/journal.jsonl").toString();
+    var before = fabric.view("cloud1");
+    fabric.cutOff("edge4");
+    selvedge(List.of("authority", "export", "--config", config.toString(), backup));
+    fabric.stop("cloud1");
+    HostInstaller.delete(authority.path().resolve("journal"));
+    HostInstaller.delete(hostPath("cloud1", "/var/lib/selvedge/node"));
+
+    Files.writeString(config, Files.readString(config).replace("name = cloud1", "name = cloud7"));
+    for (var file : List.of(intent.resolve("fabric.yaml"), intent.resolve("nodes.yaml"))) {
+      Files.writeString(
+          file,
+          Files.readString(file)
+              .replace("cloud1", "cloud7")
+              .replace("10.244.0.0/24", "10.244.70.0/24"));
+    }
+    selvedge(
+        List.of(
+            "authority",
+            "import",
+            "--config",
+            config.toString(),
+            "--node-uid",
+            "uid-7",
+            "--revoked",
+            "edge3\n",
+            backup));
+    assertThat(NodeIdentity.load(hostPath("cloud1", "/etc/selvedge/enrollment")).grant())
+        .returns("cloud7", NodeGrant::name)
+        .returns(new TreeSet<>(), NodeGrant::podCidrs);
+    var registered = authority.registrationStore().read();
+    assertThat(registered.byNode()).containsOnlyKeys("cloud7", "edge1", "edge2", "edge4");
+    assertThat(registered.revoked()).containsExactly("edge3");
+    assertThat(authority.deniedNodes()).containsExactly("edge3");
+
+    start("cloud1");
+    assertNodesAcceptNewManifest();
+    var old =
+        before.nodeGrants().filter(grant -> grant.name().equals("cloud1")).findAny().orElseThrow();
+    for (var edge : List.of("edge1", "edge4")) {
+      assertThat(fabric.view(edge).nodeGrants().filter(NodeGrant::isConnector))
+          .containsExactly(
+              old.with("cloud7", new TreeSet<>(List.of(Cidr.parse("10.244.70.0/24")))));
+    }
   }
 
   /**

@@ -81,6 +81,7 @@ final class IntentController implements AutoCloseable {
   private final EntityFactory cores;
   private final IntentReconciler reconciler;
   private final JournalLossCheck lossCheck;
+  private final RestoreGate restoreGate;
   private final NodeKeyRegistrationStore registrations;
   private final ClusterSetStatePersister clusterSet;
   private final IntentLoader loader;
@@ -141,6 +142,7 @@ final class IntentController implements AutoCloseable {
     this.cores = cores;
     this.reconciler = new IntentReconciler(entities, cores.cluster(), new SecureRandom());
     this.lossCheck = new JournalLossCheck(reconciler, records.lookup(), cores.signer().key());
+    this.restoreGate = new RestoreGate(directories.restored(), reconciler, publish);
     this.clusterSet =
         new ClusterSetStatePersister(directories.clusterSet(), reconciler, records, publish);
     this.policies = new PolicyPublisher(reconciler, lossCheck, this::uptimeMillis);
@@ -370,6 +372,12 @@ final class IntentController implements AutoCloseable {
       reportProgress(problems);
       return;
     }
+    var restoring = restoreGate.check(desired, uptimeMillis());
+    if (restoring != null) {
+      problems.add(restoring);
+      reportProgress(problems);
+      return;
+    }
     problems.addAll(registered.problems());
     // Report the progress before contacting the entities, because they may be slow to respond.
     reportProgress(problems, unfulfilled, clusterSetProblems);
@@ -455,7 +463,8 @@ final class IntentController implements AutoCloseable {
   }
 
   private Duration nextRunDelay() {
-    long millis = Math.min(services.takeDue(), policies.takeDue()) - uptimeMillis();
+    long due = Math.min(services.takeDue(), policies.takeDue());
+    long millis = Math.min(due, restoreGate.takeDue()) - uptimeMillis();
     return Duration.ofMillis(Math.clamp(millis, 0, RESYNC_INTERVAL.toMillis()));
   }
 

@@ -34,6 +34,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -143,6 +144,36 @@ public record AuthorityDirectory(Path path) {
                 + " query nodes that join under the new CA. If you have copies of %s and %s, put"
                 + " them in %s before you start the node; see docs/how-to/back-up-and-restore.md")
             .formatted(CA_KEY, CA_CERTIFICATE, path));
+  }
+
+  /**
+   * Adapts a restored directory to the cluster.
+   *
+   * @param from the name of the authority's node in the backup
+   * @param to the name of this node, which takes over its keys and role
+   * @param revoked the nodes that are revoked now, possibly only since the backup
+   */
+  public void resume(String from, String to, List<String> revoked) throws IOException {
+    var registrations = registrationStore();
+    var known = deniedNodes();
+    for (var node : revoked) {
+      if (NODE_NAME.matcher(node).matches()
+          && !known.contains(node)
+          && registrations.of(node).keys() != null) {
+        registrations.put(node, registrations.of(node).withKeysRevoked());
+      }
+    }
+    deny(revoked);
+    if (!from.equals(to)) {
+      for (var file :
+          List.of("registrations/%s.properties", "registrations/%s.role", "certificates/%s.crt")) {
+        Files.move(
+            path.resolve(file.formatted(from)),
+            path.resolve(file.formatted(to)),
+            StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
+    AtomicFile.write(with(path).restored(), from + "\n" + to + "\n");
   }
 
   /** Returns the authority's directories, with the given directory as the source of manifests. */

@@ -104,6 +104,43 @@ class IntentControllerTest {
   }
 
   @Test
+  void decidesNothingAfterARestoreUntilTheNodesHaveHadTimeToRespond() throws Exception {
+    Files.writeString(directories.restored(), "cloud0\ncloud1\n");
+    var communities = directories.intent().resolve("communities.yaml");
+    Files.writeString(
+        communities, Files.readString(communities).replace(", beijing.edge4]\n---", "]\n---"));
+    var intent =
+        ((IntentLoadResult.Loaded) new ManifestDirectoryReader(directories.intent()).read())
+            .intent();
+    var status = new AtomicReference<>(IntentController.Progress.NONE);
+    withController(
+        directories,
+        enrolled,
+        status::set,
+        reconciler -> {
+          await()
+              .atMost(Duration.ofSeconds(20))
+              .until(() -> status.get().problems().toString().contains("collecting newer records"));
+          assertThat(newRecords(reconciler, Set.copyOf(enrolled.published()))).isEmpty();
+
+          var published = new ArrayList<SignedRecord>();
+          var marker = Files.writeString(temp.resolve("restored"), "edge1\ncloud1\n");
+          var gate = new RestoreGate(marker, reconciler, published::addAll);
+          assertThat(gate.check(intent, 0)).asString().contains("cloud1 has replaced edge1");
+          assertThat(published).containsExactlyInAnyOrderElementsOf(reconciler.published());
+          for (var other : List.of("cloud7", "edge1")) {
+            Files.writeString(marker, "cloud0\n" + other);
+            assertThat(gate.check(intent, 60_000)).asString().contains(other + " has replaced");
+          }
+          Files.writeString(marker, "cloud0\ncloud1\n");
+          assertThat(gate.check(intent, 59_999)).isNotNull();
+          assertThat(gate.takeDue()).isEqualTo(60_000);
+          assertThat(gate.check(intent, 60_000)).isNull();
+          assertThat(marker).doesNotExist();
+        });
+  }
+
+  @Test
   void publishesOnlyChangesMadeAfterEnrollment() throws Exception {
     var before = Set.copyOf(enrolled.published());
     var status = new AtomicReference<>(IntentController.Progress.NONE);

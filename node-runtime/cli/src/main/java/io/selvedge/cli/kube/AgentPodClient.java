@@ -81,7 +81,7 @@ public final class AgentPodClient {
   /** The exit code and the captured output of a command. */
   public record ExecResult(int exitCode, String out, String err) {}
 
-  private final KubeApiClient client;
+  final KubeApiClient client;
 
   public AgentPodClient(KubeApiClient client) {
     this.client = client;
@@ -123,7 +123,7 @@ public final class AgentPodClient {
     return pod.isRunning() && !pod.isMirror() ? pod : null;
   }
 
-  private List<Pod> cloudPods() throws IOException {
+  List<Pod> cloudPods() throws IOException {
     return list(",app.kubernetes.io/component%3Dcloud");
   }
 

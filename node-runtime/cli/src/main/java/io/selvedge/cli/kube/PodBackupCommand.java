@@ -7,12 +7,17 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.client.KubeApiClient;
+import io.selvedge.model.TextFormatting;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -101,7 +106,8 @@ public abstract sealed class PodBackupCommand extends CliCommand {
   @Command(
       name = "restore",
       description = {
-        "Restore a backup to an authority's pod whose host has lost its files.",
+        "Restore a backup to the authority's pod, after its files or its database were lost. The"
+            + " pod's Node may have another name than the Node in the backup.",
         "Without Kubernetes, use 'selvedge authority import'."
       },
       footer = "  selvedge restore beijing.tar")
@@ -109,21 +115,52 @@ public abstract sealed class PodBackupCommand extends CliCommand {
     private static final String CHECK =
         """
         cd /
-        [ ! -e etc/selvedge/node.conf ] || {
-          echo "selvedge: this node still has its files; nothing was restored" >&2; exit 4; }
+        refuse() { echo "selvedge: $1; nothing was restored" >&2; exit 4; }
+        authority=var/lib/selvedge/authority own= journal=lost
+        if [ -n "${SELVEDGE_DATABASE-}" ]; then
+          selvedge authority check-database >&2
+          # No fabric has this name, so only an empty database passes.
+          selvedge authority check-database --fabric . &>/dev/null || journal=intact
+        fi
+        if [ -e etc/selvedge/node.conf -a -e $authority/authority.key ]; then
+          [ -n "${SELVEDGE_DATABASE-}" -a -e $authority/.database/node ] || refuse "this node still has its files"
+          [ $journal = lost ] || refuse "this node still has its files, and the database is not empty"
+          own=yes
+        fi
         """;
 
     /**
-     * Restores node.conf last, because the node starts as soon as that file exists. The script
-     * ignores SIGTERM, so that a lost exec connection does not leave a partial restore.
+     * Prepares the files in a staging directory, so that a failure changes nothing. The node takes
+     * over the keys and the fabric address of the node in the backup, which is why all other nodes
+     * accept its tunnels. node.conf is restored last, because the node starts as soon as that file
+     * exists. The script ignores SIGTERM, so that a lost exec connection does not leave a partial
+     * restore.
      */
     private static final String SCRIPT =
         """
+        node=$1 uid=$2 nodes=$3 revoked=$4 stage=var/lib/selvedge/.restore
+        config=$stage/etc/selvedge/node.conf
         trap '' TERM
-        tar -x --transform=s,node.conf$,restored.conf,
-        journal=var/lib/selvedge/authority/journal
-        [ ! -d $journal ] || mv $journal $journal.$EPOCHSECONDS
-        selvedge authority import --config etc/selvedge/restored.conf tmp/journal.jsonl.gz
+        trap 'rm -rf $stage' EXIT
+        rm -rf $stage && mkdir -p var/lib/selvedge etc/selvedge && mkdir -m 700 $stage
+        tar -x -C $stage --exclude=authority/.database
+        [ -z "$own" ] || { rm -r $stage/etc/selvedge && cp -a etc/selvedge $stage/etc; }
+        previous=$(sed -n 's/.*\\bname = "\\?\\([^",]*\\).*/\\1/p' $config)
+        [[ $previous = "$node" || ,$nodes, != *,"$previous",* ]] ||
+          refuse "the backup has the keys of $previous, whose Node still exists; shut down its host and delete the Node, or add --node $previous"
+        [ $journal = lost -o "$previous" = "$node" ] ||
+          refuse "the database is not empty, so this backup needs a Node named $previous; or use an empty database"
+        sed -i 's/\\bname = [^,]*,/name = "'$node'",/' $config
+        sed "s,/etc/selvedge\\|/$authority,/$stage&,g" $config >$stage/node.conf
+        [ $journal = intact ] || selvedge authority import --config $stage/node.conf \\
+          --node-uid "$uid" --revoked "$revoked" $stage/tmp/journal.jsonl.gz
+        [ ! -d $authority/journal ] || mv $authority/journal $stage/$authority/journal.$EPOCHSECONDS
+        rm -rf etc/selvedge/{node.conf,enrollment} $authority
+        [ -n "$own" ] || rm -rf var/lib/selvedge/node/outbox
+        mv $stage/$authority $authority
+        mv $config $stage/etc/selvedge/restored.conf
+        cp -a $stage/etc/selvedge/. etc/selvedge
+        sync -f etc/selvedge $authority
         mv etc/selvedge/{restored,node}.conf
         """;
 
@@ -141,16 +178,31 @@ public abstract sealed class PodBackupCommand extends CliCommand {
             : dryRun.report(out(), "would restore %s on %s".formatted(file, pod.node()));
       }
       try (var tar = Files.newInputStream(file)) {
-        var command = List.of("bash", "-ec", CHECK + SCRIPT);
+        var command = new ArrayList<>(List.of("bash", "-ec", CHECK + SCRIPT, "restore"));
+        command.addAll(arguments(pods.client, pod.node()));
         int code = pods.exec(pod, command, tar, Files.size(file), messages, messages);
         if (code == 0) {
+          for (var each : pods.cloudPods()) { // Their agents may still use the previous state.
+            pods.client.delete(each.path());
+          }
           CommandResultPrinter.print(
               out(),
               "restored the backup; %s starts automatically".formatted(pod.node()),
-              "to check the fabric, run: selvedge doctor");
+              "to wait for the fabric, run: selvedge status --wait");
         }
         return code;
       }
+    }
+
+    /** Returns the node's name and UID, the cloud Nodes, and the revoked nodes. */
+    private static List<String> arguments(KubeApiClient client, String node) throws IOException {
+      var revoked = client.get("/api/v1/namespaces/selvedge/configmaps/revoked");
+      var cloud = client.list("/api/v1/nodes?labelSelector=!" + NodeManifestParser.EDGE);
+      return List.of(
+          node,
+          client.get("/api/v1/nodes/" + node).at("/metadata/uid").asText(),
+          TextFormatting.join(",", cloud, KubeObjects::name),
+          revoked.at("/data/nodes").asText());
     }
   }
 }

@@ -66,6 +66,14 @@ public record AuthorityDirectories(
     return state.resolve("last-good-manifests");
   }
 
+  /**
+   * Returns the file that exists from a restore on Kubernetes until the authority resumes its work.
+   * Its lines are the name of the node in the backup, and the name of the restored node.
+   */
+  public Path restored() {
+    return state.resolve("restored");
+  }
+
   /** Returns the file that lists the nodes that have not yet confirmed a change. */
   public Path pendingNodes() {
     return state.resolve("awaited");

@@ -11,11 +11,18 @@ import io.selvedge.actors.persistence.CloudNodeCountCheck;
 import io.selvedge.actors.persistence.JournalBackups;
 import io.selvedge.actors.persistence.JournalException;
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.actors.publication.OfflineRevocationSigner;
 import io.selvedge.actors.serialization.BackupRestoreEventAppender;
+import io.selvedge.actors.serialization.BackupRestoreEventAppender.Rename;
 import io.selvedge.actors.serialization.EventRowCodec;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.authority.files.RecordSigningKeyFile;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordType;
+import io.selvedge.model.RecordVersion;
+import io.selvedge.model.ReplicationScope;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.RecordKeyPair;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -24,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -99,8 +107,10 @@ public record AuthorityStorage(
    *
    * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore only
    *     the journal
+   * @param rename the new name of this node, or null
    */
-  public long restore(Path file, char @Nullable [] passphrase) throws IOException {
+  public long restore(Path file, char @Nullable [] passphrase, @Nullable Rename rename)
+      throws IOException {
     new BackupFile(file).verify();
     return new BackupFile(file)
         .read(backup -> {
@@ -118,10 +128,10 @@ public record AuthorityStorage(
                               ? "import a backup that was created with --with-key"
                               : "add --with-key to restore the key from this backup"));
             }
-            return importWithNewEpoch(backup);
+            return importWithNewEpoch(backup, rename);
           }
           secrets().put(decryptKeys(file, head, passphrase));
-          return importWithNewEpoch(backup);
+          return importWithNewEpoch(backup, rename);
         });
   }
 
@@ -136,12 +146,15 @@ public record AuthorityStorage(
             });
   }
 
-  private long importWithNewEpoch(BackupReader backup) throws IOException {
+  private long importWithNewEpoch(BackupReader backup, @Nullable Rename rename) throws IOException {
     var system = ActorSystem.create("import", EventRowCodec.settings());
     try {
-      long rows =
-          importRows(
-              new BackupRestoreEventAppender(backup, new EventRowCodec(system), Instant.now()));
+      var source =
+          new BackupRestoreEventAppender(backup, new EventRowCodec(system), Instant.now(), rename);
+      long rows = importRows(source);
+      if (rename != null) {
+        renameGrant(rename, source.epoch());
+      }
       if (directories != null) {
         directories.clusterSet().restore(backup.header().clusterSet());
       }
@@ -149,6 +162,34 @@ public record AuthorityStorage(
     } finally {
       system.terminate();
     }
+  }
+
+  /**
+   * Gives this node a grant with its new name, which is valid until the authority has read the
+   * Node. It has no pod CIDR, because that of the lost Node may belong to another Node by now. If
+   * the host was a node before, the grant under which it ran is revoked.
+   */
+  private void renameGrant(Rename rename, long epoch) throws IOException {
+    var signer = RecordSigningKeyFile.read(key);
+    var own = NodeIdentity.load(recordsFile.resolveSibling(""));
+    var records = new ArrayList<>(enrollmentRecords);
+    records.removeIf(record ->
+        record.type().equals(RecordType.NODE_GRANT) && record.subject().equals(own.subject()));
+    records.add(
+        signer.sign(
+            own.subject(),
+            new ReplicationScope.OfNode(own.subject()),
+            new RecordVersion(epoch, 0),
+            own.grant().with(rename.to(), new TreeSet<>())));
+    AuthorityRebuilder.read(this)
+        .view()
+        .grants()
+        .forEach((subject, grant) -> {
+          if (grant.payload().name().equals(rename.to()) && !subject.equals(own.subject())) {
+            records.add(OfflineRevocationSigner.sign(signer, subject, grant.payload()));
+          }
+        });
+    RecordBundleFile.write(recordsFile, records);
   }
 
   /** Writes the rows to the journal, which must be empty, and returns their number. */

@@ -1,0 +1,8 @@
+# The connector's public address is not the address of a host, so that it can move.
+apiVersion: selvedge.io/v1alpha1
+kind: Fabric
+metadata: { name: beijing }
+spec:
+  clusterCIDRs: [10.244.0.0/16]
+  serviceCIDRs: [10.96.0.0/16]
+  connectors: [{ node: cloud1, publicAddresses: [10.99.1.100] }]

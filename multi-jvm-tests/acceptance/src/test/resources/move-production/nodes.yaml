@@ -1,0 +1,24 @@
+apiVersion: v1
+kind: Node
+metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: agent } }
+spec: { podCIDRs: [10.244.0.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata: { name: cloud2, labels: { node-role.kubernetes.io/selvedge-authority: "" } }
+spec: { podCIDRs: [10.244.3.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata: { name: spare, labels: { node-role.kubernetes.io/edge: "" } }
+spec: { podCIDRs: [10.244.9.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata: { name: edge1, labels: { node-role.kubernetes.io/edge: "" } }
+spec: { podCIDRs: [10.244.1.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata: { name: edge2, labels: { node-role.kubernetes.io/edge: "" } }
+spec: { podCIDRs: [10.244.2.0/24] }
