@@ -6,7 +6,8 @@ reject() { echo "$1; see docs/how-to/high-availability.md" >&2; exit 1; }
 [ "${OLD_LAYOUT-},${LAYOUT-}" != separate,combined ] ||
   reject "an upgrade cannot clear cluster.authorityNode, because a connector must not get the authority's keys"
 remaining=
-for node in $(echo "$OLD_NODES" | tr , ' '); do
+IFS=, # The image has no tr.
+for node in $OLD_NODES; do
   case ",${NODES-}," in *",$node,"*) remaining=$node ;; esac
 done
 if [ -z "$remaining" ]; then
