@@ -15,9 +15,10 @@
 {{- $errors = append $errors "cluster.connectorPublicAddresses is missing: set it to the addresses at which edges reach the connector, such as [203.0.113.9]. Only a member with a single node needs none" }}
 {{- end }}
 {{- $authorities := include "selvedge.authorityNodes" . | splitList "," }}
-{{- if $cluster.authorityNode }}{{ range prepend ($cluster.moreConnectors | default list) (dict "node" $cluster.connectorNode) }}{{ if has .node $authorities }}
+{{- range prepend ($cluster.moreConnectors | default list) (dict "node" $cluster.connectorNode) }}
+{{- if has .node (append ($cluster.moreAuthorityNodes | default list) $cluster.authorityNode | compact) }}
 {{- $errors = append $errors (printf "%s the connector %s: choose a cloud Node that is not reachable from the Internet" (ternary "cluster.authorityNode is" "cluster.moreAuthorityNodes contains" (eq .node $cluster.authorityNode)) .node) }}
-{{- end }}{{ end }}{{ end }}
+{{- end }}{{ end }}
 {{- if ne (len $authorities) (len (uniq $authorities)) }}
 {{- $errors = append $errors (printf "the authority nodes %s contain a Node twice: remove it from cluster.moreAuthorityNodes" (join ", " $authorities)) }}
 {{- else if eq (len $authorities) 2 }}

@@ -206,6 +206,16 @@ final class FakeNodes implements Operator.OperatorHostNode {
   }
 
   @Override
+  public String name() {
+    return "cloud1";
+  }
+
+  @Override
+  public boolean isOutsideCluster(String node) {
+    return false;
+  }
+
+  @Override
   public Map<String, NodeHealth> pollNodes(List<String> first) {
     var results = new HashMap<String, NodeHealth>();
     for (var pod : scheduledPods()) {

@@ -311,20 +311,7 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
     var status = "phase: Succeeded";
     for (var container : hook.getSpec().getContainers()) {
       if (container.getName().equals("layout")) {
-        var command = new ArrayList<>(List.of("env"));
-        for (var variable : container.getEnv()) {
-          var value = variable.getValue();
-          if (variable.getValueFrom() != null) {
-            var key = variable.getValueFrom().getConfigMapKeyRef();
-            var map = admin.configMaps().inNamespace("selvedge").withName(key.getName()).get();
-            value = map == null ? null : map.getData().get(key.getKey());
-          }
-          if (value != null) {
-            command.add(variable.getName() + "=" + value);
-          }
-        }
-        command.addAll(container.getCommand());
-        var result = ProcessRunner.run(command, "");
+        var result = AuthorityNodesInstallIT.runLayoutCheck(admin, container);
         hookRuns++;
         if (result.code() != 0) {
           status = "phase: Failed, message: '%s'".formatted(result.err().strip());

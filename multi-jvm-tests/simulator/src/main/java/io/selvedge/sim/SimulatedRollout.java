@@ -116,6 +116,7 @@ final class SimulatedRollout {
                   List.copyOf(pods.values()),
                   pod -> !pod.hash().equals("new"),
                   node -> down.containsKey(node) ? NodeHealth.UNRESPONSIVE : NodeHealth.HEALTHY,
+                  AgentRollingUpdate.Authorities.SINGLE,
                   settings,
                   now)
               .nextStep(state, "new");

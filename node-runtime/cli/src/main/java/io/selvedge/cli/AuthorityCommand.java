@@ -184,7 +184,8 @@ final class AuthorityCommand extends CommandGroup {
   @Command(
       name = "check-database",
       hidden = true,
-      description = "Test the PostgreSQL database of this pod's Secret.")
+      description = "Test the PostgreSQL database of this pod's Secret.",
+      footer = "  selvedge authority check-database --fabric beijing")
   int checkDatabase(
       @Option(
               names = "--fabric",

@@ -22,6 +22,8 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -42,6 +44,8 @@ import picocli.CommandLine.Option;
     footer = {"  selvedge console", "  selvedge console --context production --no-browser"})
 final class ConsoleCommand extends CliCommand {
   private static final int MAX_PORT = 65_535;
+  private static final int MAX_MISSING_RELAYS = 3;
+  private static final int ROUNDS_PER_PROBE = 5;
   private static final Duration FORWARD_CHECK_INTERVAL = Duration.ofSeconds(2);
   private static final Duration RECONNECT_TIMEOUT = Duration.ofHours(1);
 
@@ -123,19 +127,45 @@ final class ConsoleCommand extends CliCommand {
   /** The port of a pod at which the console answers, and a new link to the console. */
   private record ConsoleTarget(AgentPodClient.Pod pod, int port, ConsoleLoginLink link) {
     static ConsoleTarget find(AgentPodClient pods) throws IOException, InterruptedException {
-      var relay = pods.named(ConsoleSocketProxy.POD);
-      if (relay != null) {
-        return new ConsoleTarget(relay, ConsoleServer.DEFAULT_PORT, linkByRelay(pods, relay));
+      var relays = relays(pods);
+      if (!relays.isEmpty()) {
+        return relays.size() == 1
+            ? atRelay(pods, relays.getFirst())
+            : pods.firstReply(relays, name -> atRelay(pods, name));
       }
       var pod = authority(pods);
       var link = linkByExec(pods, pod);
       return new ConsoleTarget(pod, link.port(), link);
     }
+
+    /** Returns the running pods for viewers, who may get these pods but not list them. */
+    private static List<String> relays(AgentPodClient pods) {
+      var names = new ArrayList<String>();
+      try {
+        for (int index = 0; index < names.size() + MAX_MISSING_RELAYS; index++) {
+          if (pods.named(ConsoleSocketProxy.pod(index)) != null) {
+            names.add(ConsoleSocketProxy.pod(index));
+          }
+        }
+      } catch (IOException _) {
+        // The Role of viewers has no further name. The next request reports any other failure.
+      }
+      return names;
+    }
+
+    private static ConsoleTarget atRelay(AgentPodClient pods, String name)
+        throws IOException, InterruptedException {
+      var relay = pods.named(name);
+      if (relay == null) {
+        throw forwardFailure(name);
+      }
+      return new ConsoleTarget(relay, ConsoleServer.DEFAULT_PORT, linkByRelay(pods, relay));
+    }
   }
 
   private int forwardFromCluster() throws IOException, InterruptedException {
     try (var client = kubernetes.connect()) {
-      var pods = new AgentPodClient(client);
+      var pods = new AgentPodClient(client, err());
       var target = ConsoleTarget.find(pods);
       var path = path(target.link());
       // On the authority's host, the console has just started to listen on the default port.
@@ -152,10 +182,11 @@ final class ConsoleCommand extends CliCommand {
             local,
             _ -> openBrowser(() -> console.writeRedirectPage(home).toString()),
             "to end the session and stop forwarding the port: Ctrl-C");
-        while (true) {
+        for (int round = 1; ; round++) {
           Thread.sleep(FORWARD_CHECK_INTERVAL);
           boolean hasErrors = !forward.isAlive() || !forward.getServerThrowables().isEmpty();
-          if (hasErrors && !console.isReachable()) {
+          // A dead node and a node that is no longer active cause no error.
+          if ((hasErrors || round % ROUNDS_PER_PROBE == 0) && !console.isReachable()) {
             forward = reconnect(pods, forward, local);
           }
         }

@@ -41,6 +41,9 @@ final class KubernetesCommandRouter {
   /** The commands for which {@code -n selvedge} selects objects, as it does for kubectl. */
   private static final List<String> OBJECT_COMMANDS = List.of("get", "describe");
 
+  /** The commands that a standby authority answers while no node is active. */
+  private static final String DIAGNOSTICS = "status|doctor|why-not|ping|service|resolve|swanctl";
+
   private final KubeconfigArguments given;
   private final InputStream in;
   private final OutputStream out;
@@ -144,13 +147,17 @@ final class KubernetesCommandRouter {
   private int runInCluster(ParseResult call, String name) throws IOException, InterruptedException {
     var parsed = call.asCommandLineList().getLast().getParseResult();
     try (var client = given.cluster().connect()) {
-      var pods = new AgentPodClient(client);
+      var pods = new AgentPodClient(client, root.getErr());
       var forwarded = PodExecCommand.of(call, in);
       var namespace = client.fabric8().getNamespace();
       if (name.matches("get|describe") && namespace != null && lacksNamespace(parsed)) {
         forwarded.addOption("--namespace=" + namespace);
       }
-      var pod = pods.onNode(given.value("--node"));
+      var node = given.value("--node");
+      var pod =
+          node == null && name.matches(DIAGNOSTICS) && !parsed.hasMatchedOption("--wait")
+              ? pods.authorityOrStandby()
+              : pods.onNode(node);
       boolean dryRun = DryRunOption.isSetIn(command);
       if (command.userObject() instanceof RevokeCommand revoke && !dryRun) {
         revoke.confirmIn(client.toString());

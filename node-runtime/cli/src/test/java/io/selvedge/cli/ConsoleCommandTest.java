@@ -92,7 +92,7 @@ class ConsoleCommandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"console-0, console-0", "cloud-old, cloud-new"})
+  @CsvSource({"console-0, console-0", "console1-0, console2-0", "cloud-old, cloud-new"})
   void forwardsTheSamePortAfterThePodIsReplaced(String before, String after) throws Exception {
     var program =
         Files.writeString(
@@ -112,6 +112,10 @@ class ConsoleCommandTest {
               """
                   .formatted(server.url()));
       startPod(server, before, "first");
+      if (before.equals("console1-0")) {
+        startPod(server, "console-0", "standby");
+        server.ports.put("console-0:7781", ""); // The relay of a standby node finds no socket.
+      }
       String[] arguments = {"console", "--no-browser", "--kubeconfig=" + kubeconfig};
       var out = new StringWriter();
       var err = new StringWriter();

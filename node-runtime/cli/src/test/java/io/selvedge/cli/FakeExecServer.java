@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -40,6 +41,9 @@ final class FakeExecServer implements AutoCloseable {
 
   /** The HTTP status with which exec requests are rejected, by pod name. */
   final Map<String, Integer> rejections = new ConcurrentHashMap<>();
+
+  /** The pods whose exec requests get no response, as with a kubelet that has lost its power. */
+  final Set<String> hanging = ConcurrentHashMap.newKeySet();
 
   /** The reply to each forwarded connection, by {@code POD:PORT}. */
   final Map<String, String> ports = new ConcurrentHashMap<>();
@@ -121,6 +125,10 @@ final class FakeExecServer implements AutoCloseable {
         return;
       }
       var pod = request.split("/", -1)[6];
+      if (hanging.contains(pod)) {
+        in.transferTo(OutputStream.nullOutputStream());
+        return;
+      }
       if (rejections.containsKey(pod)) {
         respond(out, rejections.get(pod), "{}");
         return;

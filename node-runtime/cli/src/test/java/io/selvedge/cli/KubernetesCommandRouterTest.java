@@ -4,6 +4,7 @@ package io.selvedge.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.cli.support.ExitCode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
@@ -237,6 +239,54 @@ class KubernetesCommandRouterTest {
             "{'metadata': {'annotations': {'selvedge.io/authority-node': 'cloud0'}}, 'spec':"
                 + " {'connectors': [{'node': 'attacker'}]}}"));
     assertThat(run("get nodes").out()).isEqualTo("pod-cloud0: get nodes\n");
+  }
+
+  @Test
+  void followsTheActiveAuthorityWhileAKubeletHangs() throws IOException {
+    useThreeAuthorities();
+    server.hanging.add("pod-cloud1");
+    program("test", "[[ $POD = pod-cloud3 || $POD = pod-attacker ]]");
+    assertThat(run("get nodes")).isEqualTo(new Result(0, "pod-cloud3: get nodes\n", ""));
+
+    // cloud2 takes over at the fifth request.
+    var requests = directory.resolve("requests");
+    program(
+        "test",
+        "[ $POD = pod-cloud2 ] && echo >>%s && [ $(wc -l <%1$s) -ge 5 ]".formatted(requests));
+    assertThat(run("invite edge9"))
+        .isEqualTo(
+            new Result(
+                0,
+                "pod-cloud2: invite edge9\n",
+                "waiting for an authority node to become active\n"));
+  }
+
+  @Test
+  void asksAStandbyForDiagnosticsWhileNoAuthorityIsActive() throws IOException {
+    useThreeAuthorities();
+    server.hanging.add("pod-cloud1");
+    server.rejections.put("pod-cloud2", 500);
+    program("test", "[ $2 = / ]");
+    var result = run("doctor");
+    assertThat(result.out()).isEqualTo("pod-cloud3: doctor\n");
+    assertThat(result.err()).contains("no authority node is active; asking cloud3");
+  }
+
+  @Test
+  void reportsAMissingPermissionWithoutWaitingForAFailover() throws IOException {
+    useThreeAuthorities();
+    List.of(1, 2, 3).forEach(number -> server.rejections.put("pod-cloud" + number, 403));
+    assertFails("status", ExitCode.REFUSED.code(), "pods/exec");
+  }
+
+  private void useThreeAuthorities() {
+    var pods = Stream.of("attacker", "cloud1", "cloud2", "cloud3").map(node -> pod(node, "cloud"));
+    server.responses.put(PODS + ",.*=cloud", list(String.join(",", pods.toList())));
+    server.responses.put(
+        FABRICS,
+        list(
+            "{'metadata': {'annotations': {'selvedge.io/more-authority-nodes': 'cloud2,cloud3'}},"
+                + " 'spec': {'connectors': [{'node': 'cloud1'}]}}"));
   }
 
   @Test

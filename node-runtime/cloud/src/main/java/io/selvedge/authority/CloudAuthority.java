@@ -375,6 +375,12 @@ public final class CloudAuthority implements EmbeddedAuthority {
         parameters.api().lastSeen().get(), now.problems(), now.manifestHash(), authorities());
   }
 
+  /** Returns whether a node hosts the authority, but is not a working member of the cluster. */
+  public boolean isOutsideCluster(String node) {
+    return authorities().stream()
+        .anyMatch(each -> each.node().equals(node) && !each.state().equals("Up"));
+  }
+
   private List<InMemoryAuthorityStatus.Authority> authorities() {
     if (cluster == null) {
       return List.of();

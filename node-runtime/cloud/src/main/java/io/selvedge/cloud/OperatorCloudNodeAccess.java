@@ -49,6 +49,16 @@ record OperatorCloudNodeAccess(
   }
 
   @Override
+  public String name() {
+    return host.identity().grant().name();
+  }
+
+  @Override
+  public boolean isOutsideCluster(String node) {
+    return authority.isOutsideCluster(node);
+  }
+
+  @Override
   public @Nullable Intent intent() {
     return authority.intent();
   }

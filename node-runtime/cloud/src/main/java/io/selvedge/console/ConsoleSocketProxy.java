@@ -22,9 +22,6 @@ import java.util.function.Supplier;
  * every loopback port of the host. This pod has its own network, in which only the console listens.
  */
 public final class ConsoleSocketProxy {
-  /** The name of the pod, which the Helm chart creates. */
-  public static final String POD = "console-0";
-
   /** The port of the pod that answers any line with a one-time link. */
   public static final int LINK_PORT = 7781;
 
@@ -34,6 +31,11 @@ public final class ConsoleSocketProxy {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   private ConsoleSocketProxy() {}
+
+  /** Returns the name of the pod that the Helm chart creates on the authority node at an index. */
+  public static String pod(int index) {
+    return "console%s-0".formatted(index == 0 ? "" : index);
+  }
 
   /** Runs the pod's side. The argument is the directory of the sockets. */
   public static void main(String[] arguments) throws IOException {

@@ -3,12 +3,17 @@
 package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.ProgressPoller;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.file.IoSupplier;
+import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.intent.manifest.NodeSettingsParser;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.kube.client.KubeApiClient;
@@ -27,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps that the commands for the Helm release share. Progress goes to standard error. Every
@@ -49,6 +55,11 @@ final class HelmReleaseSteps implements AutoCloseable {
   private static final int PENDING_POLLS = 10;
 
   private static final int MAX_OBSTACLES = 5;
+
+  /** The path at which a deletion removes the pods of the hook that precedes a release. */
+  private static final String HOOKS =
+      AgentPodClient.PATH
+          + "?gracePeriodSeconds=0&labelSelector=app.kubernetes.io/name%3Dselvedge-try-images";
 
   private final HelmReleaseOptions options;
   private final PrintWriter err;
@@ -183,6 +194,9 @@ final class HelmReleaseSteps implements AutoCloseable {
     values.setOption("image.registry", given.registry, "--registry");
     values.setOption("image.tag", given.tag, "--tag");
     values.setOption("image.pullSecrets", given.pullSecrets, "--pull-secret");
+    values.setOption("cluster.databaseSecret", given.databaseSecret, "--database-secret");
+    requireSecretKey(values.text("cluster.databaseSecret"), "uri");
+    requireSecretKey(values.text("cluster.databaseCASecret"), "ca.crt");
     if (given.tag == null) {
       requireDigests(digests, values);
     }
@@ -190,6 +204,18 @@ final class HelmReleaseSteps implements AutoCloseable {
         NodeSettingsParser.errors(
             KubeApiClient.JSON.convertValue(values.tree(), new TypeReference<>() {})));
     return values;
+  }
+
+  private void requireSecretKey(String secret, String key) throws IOException {
+    if (secret.matches("[-.a-z0-9]+") // The chart rejects any other name.
+        && !cluster
+            .get(InstallKubernetesClient.NAMESPACED + "secrets/" + secret)
+            .path("data")
+            .has(key)) {
+      throw CommandException.usage(
+          "the Secret selvedge/%s does not exist or has no key %s, and nothing was changed: see docs/how-to/high-availability.md"
+              .formatted(secret, key));
+    }
   }
 
   /** Rejects values that would select a previously pinned image by its mutable tag. */
@@ -270,13 +296,93 @@ final class HelmReleaseSteps implements AutoCloseable {
               List.of()));
     }
     print("running Helm with the chart " + chart.appVersion());
-    helm.deploy(
-        chart,
-        values.tree(),
-        () -> {
-          renewLease();
-          printObstacles();
-        });
+    var before = cluster.readProgress().fabric();
+    try {
+      helm.deploy(
+          chart,
+          values.tree(),
+          () -> {
+            renewLease();
+            printObstacles();
+          });
+    } catch (CommandException failed) {
+      requireHooksPassed(cluster.readProgress());
+      throw failed;
+    }
+    labelAuthorityNodes(before);
+  }
+
+  /** Runs the pods that test the images and the database, before an installation changes Nodes. */
+  void runHooks(ChartValues values, String kubernetesVersion)
+      throws IOException, InterruptedException {
+    cluster.delete(HOOKS);
+    var names = new ArrayList<String>();
+    for (var text : helm.validate(chart, values.tree(), kubernetesVersion).split("\n---\n", -1)) {
+      if (text.contains("selvedge-try-images")) {
+        var pod = ChartValues.parse(text);
+        cluster.apply(pod);
+        names.add(KubeObjects.name(pod));
+      }
+    }
+    await(() -> {
+      var facts = cluster.readProgress();
+      requireHooksPassed(facts);
+      return new InstallProgress(
+          names.stream()
+              .allMatch(name ->
+                  facts.named("Pod", name).at("/status/phase").asText().equals("Succeeded")),
+          "testing the database from the authority nodes",
+          InstallProgress.obstacles(facts),
+          List.of());
+    });
+  }
+
+  /** Reports the output of a failed hook, of which Helm shows only the name. */
+  private static void requireHooksPassed(KubernetesClusterFacts facts) {
+    for (var pod : facts.all("Pod")) {
+      for (var exit : pod.at("/status/containerStatuses").findValues("terminated")) {
+        if (KubeObjects.name(pod).startsWith("try-images") && exit.path("exitCode").asInt() != 0) {
+          throw CommandException.failed(
+              "the check in the pod %s on %s failed, and nothing was changed: %s"
+                  .formatted(
+                      KubeObjects.name(pod),
+                      pod.at("/spec/nodeName").asText(),
+                      exit.path("message").asText("see its log").strip()));
+        }
+      }
+    }
+  }
+
+  /** Changes the roles of the Nodes that Helm has added to or removed from the authority. */
+  private void labelAuthorityNodes(JsonNode previousFabric) throws IOException {
+    var facts = cluster.readProgress();
+    var current = AgentPodClient.authorityNodes(facts.fabric());
+    var previous = AgentPodClient.authorityNodes(previousFabric);
+    var connectors = facts.fabric().at("/spec/connectors").findValuesAsText("node");
+    for (var node : facts.nodes()) {
+      var name = KubeObjects.name(node);
+      var labels = KubeObjects.labels(node);
+      boolean isConnector = connectors.contains(name);
+      var key = isConnector ? IntentAssembler.CONNECTOR_LABEL : NodeManifestParser.AUTHORITY;
+      if (current.contains(name)) {
+        if (!labels.has(key) || labels.path(key).asText().equals(NodeManifestParser.AS_AGENT)) {
+          label(name, key, "");
+        }
+      } else if (previous.contains(name) && labels.has(key)) {
+        if (!isConnector && facts.fabric().path("spec").has("cloudCNI")) {
+          label(name, NodeManifestParser.CLOUD_AGENT, "");
+        }
+        label(name, key, isConnector ? NodeManifestParser.AS_AGENT : null);
+      }
+    }
+  }
+
+  /** Sets a label of a Node, or removes it if the value is null. */
+  void label(String node, String key, @Nullable String value) throws IOException {
+    var patch = KubeApiClient.JSON.createObjectNode();
+    patch.withObject("/metadata/labels").put(key, value);
+    cluster.patch(KubeObjects.create("v1", "Node", node), PatchType.JSON_MERGE, patch);
+    print("labeled %s %s".formatted(node, value == null ? key + "-" : key + "=" + value));
   }
 
   /** Deletes the objects with which an interrupted or failed Helm process blocks the release. */
@@ -294,7 +400,7 @@ final class HelmReleaseSteps implements AutoCloseable {
     }
     // Helm 4 does not wait until the pod of an earlier hook is gone. It would take that pod for
     // the new hook, and then wait for a pod that no longer exists.
-    cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/try-images?gracePeriodSeconds=0");
+    cluster.delete(HOOKS);
   }
 
   /** Prints the pods that cannot start, such as those of the hooks for which Helm waits. */
@@ -372,7 +478,9 @@ final class HelmReleaseSteps implements AutoCloseable {
 
   void rollBack(int revision) throws IOException, InterruptedException {
     recoverRelease();
+    var before = cluster.readProgress().fabric();
     helm.rollBack(revision, this::renewLease);
+    labelAuthorityNodes(before);
   }
 
   InstallProgress await(IoSupplier<InstallProgress> source) throws InterruptedException {

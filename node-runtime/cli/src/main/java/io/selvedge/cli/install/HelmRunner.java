@@ -87,15 +87,17 @@ final class HelmRunner implements AutoCloseable {
     return ChartValues.parse(run(arguments)).path("values");
   }
 
-  /** Validates values against the chart, without a request to the cluster. */
-  void validate(PackagedChart chart, JsonNode values, String kubernetesVersion)
+  /**
+   * Validates values against the chart without a request to the cluster, and returns the manifests.
+   */
+  String validate(PackagedChart chart, JsonNode values, String kubernetesVersion)
       throws IOException, InterruptedException {
     var arguments = new ArrayList<>(List.of("template", "--kube-version=" + kubernetesVersion));
     // Only the deployment can check that the cluster has these CRDs.
     arguments.add("--api-versions=monitoring.coreos.com/v1/PodMonitor");
     arguments.add("--api-versions=monitoring.coreos.com/v1/PrometheusRule");
     arguments.addAll(releaseArguments(chart, values));
-    run(arguments);
+    return run(arguments);
   }
 
   /** Installs or upgrades the release, and calls {@code progress} about once per second. */

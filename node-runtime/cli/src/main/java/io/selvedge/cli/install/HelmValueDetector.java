@@ -4,12 +4,15 @@ package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -38,6 +41,7 @@ final class HelmValueDetector {
   private static final String CNI = "cluster.cniType";
   private static final String UNSUPPORTED_CNIS =
       "cilium|anetd|weave-net|kindnet|aws-node|azure-cns|antrea-agent|kube-router|kube-ovn-cni|ovnkube-node|terway.*";
+  static final String MORE_AUTHORITIES = "cluster.moreAuthorityNodes";
   private static final List<Cidr> PRIVATE_RANGES =
       KubernetesClusterFacts.cidrs(
           List.of(
@@ -105,10 +109,11 @@ final class HelmValueDetector {
     return new InstallPlan(values, framework, edges, labels, notes, problems);
   }
 
-  /** Returns the name of the Node that stores the authority's keys. */
-  static String authorityNode(ChartValues values) {
+  /** Returns the names of the Nodes that store the authority's keys. */
+  static List<String> authorityNodes(ChartValues values) {
     var separate = values.text("cluster.authorityNode");
-    return separate.isEmpty() ? values.text("cluster.connectorNode") : separate;
+    var first = separate.isEmpty() ? values.text("cluster.connectorNode") : separate;
+    return ImmutableCopies.concat(List.of(first), values.list(MORE_AUTHORITIES));
   }
 
   /** Returns whether the cluster has only one Node, and joins another cluster. */
@@ -127,20 +132,28 @@ final class HelmValueDetector {
           "this cluster has the fabric %1$s, which cannot be renamed: use the name %1$s, or run 'selvedge uninstall --purge' first"
               .formatted(name));
     }
-    var node =
+    var installed =
         fabric.isMissingNode()
-            ? record.path("node").asText()
-            : fabric
-                .at("/metadata/annotations")
-                .path("selvedge.io/authority-node")
-                .asText(fabric.at("/spec/connectors/0/node").asText());
-    var planned = authorityNode(values);
-    if (!planned.isEmpty() && !planned.equals(node) && !facts.named("Node", node).isMissingNode()) {
+            ? List.of(record.path("node").asText().split(",", -1))
+            : AgentPodClient.authorityNodes(fabric);
+    var planned = authorityNodes(values);
+    var first = planned.getFirst();
+    if (Collections.disjoint(installed, planned)
+        && !List.of("", values.text("cluster.restoreNode")).contains(first)
+        && installed.stream().anyMatch(node -> !facts.named("Node", node).isMissingNode())) {
       errors.add(
-          ("the authority's keys are on %1$s, so the authority cannot run on %2$s: use %1$s, or run"
-               + " 'selvedge uninstall --purge' first. If %1$s is lost, replace it with a Node of"
-               + " the same name, and restore a backup (docs/how-to/back-up-and-restore.md)")
-              .formatted(node, planned));
+          "the authority's keys are on %s, which cannot be replaced in one step: add the new nodes first (docs/how-to/high-availability.md), or pass --set cluster.restoreNode=%s and then restore a backup there"
+              .formatted(String.join(", ", installed), first));
+    }
+    for (var added : planned) {
+      var node = facts.named("Node", added);
+      if (!fabric.isMissingNode()
+          && !installed.contains(added)
+          && (node.isMissingNode() || KubeObjects.labels(node).has(EDGE))) {
+        errors.add(
+            "the authority cannot run on %s, which does not exist or is an edge: see 'kubectl get nodes'"
+                .formatted(added));
+      }
     }
     return errors;
   }
@@ -394,7 +407,9 @@ final class HelmValueDetector {
 
     var candidates =
         cloudNodes().stream()
-            .filter(node -> !KubeObjects.name(node).equals(values.text("cluster.authorityNode")))
+            .filter(node ->
+                !KubeObjects.name(node).equals(values.text("cluster.authorityNode"))
+                    && !values.list(MORE_AUTHORITIES).contains(KubeObjects.name(node)))
             .toList();
     detectOnly(
         path,
@@ -503,13 +518,16 @@ final class HelmValueDetector {
           "the only other control plane node");
       require(path, "the authority's node, a cloud node that is not a connector", option);
     }
-    var name = values.text(path);
-    if (!name.isEmpty() && exists(name, path)) {
-      if (candidates.stream().noneMatch(node -> KubeObjects.name(node).equals(name))) {
-        problems.add(
-            "the authority's node %s is an edge or a connector: pass %s".formatted(name, option));
+    for (var name : authorityNodes(values)) {
+      boolean isCombined =
+          values.text(path).isEmpty() && name.equals(values.text("cluster.connectorNode"));
+      if (!isCombined && exists(name, "--authority-node")) {
+        if (candidates.stream().noneMatch(node -> KubeObjects.name(node).equals(name))) {
+          problems.add(
+              "the authority's node %s is an edge or a connector: pass %s".formatted(name, option));
+        }
+        label(name, NodeManifestParser.AUTHORITY);
       }
-      label(name, NodeManifestParser.AUTHORITY);
     }
   }
 
@@ -518,7 +536,7 @@ final class HelmValueDetector {
     boolean hasProxy =
         !facts.daemonSets("kube-proxy.*").isEmpty()
             || facts.all("Pod").stream()
-                .filter(pod -> pod.at("/spec/nodeName").asText().equals(authorityNode(values)))
+                .filter(pod -> authorityNodes(values).contains(pod.at("/spec/nodeName").asText()))
                 .anyMatch(pod -> KubeObjects.name(pod).startsWith("kube-proxy"))
             || (isK3s(framework) && !facts.k3sFlag("disable-kube-proxy").equals("true"));
     if (hasProxy || facts.hasFabricRun()) {
@@ -529,7 +547,8 @@ final class HelmValueDetector {
       // An agent's load balancer follows the servers, unlike the address of one endpoint.
       var port = facts.k3sFlag("https-listen-port");
       boolean isServer =
-          KubernetesClusterFacts.isControlPlane(facts.named("Node", authorityNode(values)));
+          authorityNodes(values).stream()
+              .allMatch(node -> KubernetesClusterFacts.isControlPlane(facts.named("Node", node)));
       values.detect(
           path,
           "127.0.0.1:" + (!isServer ? "6444" : port.isEmpty() ? "6443" : port),

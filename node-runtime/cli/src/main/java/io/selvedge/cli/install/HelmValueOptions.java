@@ -29,6 +29,20 @@ final class HelmValueOptions {
   @Nullable List<String> pullSecrets;
 
   @Option(
+      names = "--authority-node",
+      paramLabel = "NODE",
+      split = ",",
+      description =
+          "Cloud nodes that run the authority: one, or three or more (default: the connector).")
+  private @Nullable List<String> authorityNodes;
+
+  @Option(
+      names = "--database-secret",
+      paramLabel = "NAME",
+      description = "Secret in the namespace selvedge with the URI and credentials of PostgreSQL.")
+  @Nullable String databaseSecret;
+
+  @Option(
       names = {"-f", "--values"},
       paramLabel = "FILE",
       description = "File with Helm values, or - for standard input. Can be repeated.")
@@ -46,4 +60,19 @@ final class HelmValueOptions {
       split = ",",
       description = "Continue although this preflight check fails. Can be repeated.")
   List<String> skippedChecks = new ArrayList<>();
+
+  /** Sets the authority nodes in values that already have the profile and any given connector. */
+  void setAuthorityNodes(ChartValues values) {
+    if (authorityNodes == null || authorityNodes.isEmpty()) {
+      return;
+    }
+    var more = new ArrayList<>(authorityNodes);
+    boolean includesConnector =
+        !values.text("profile").equals("production")
+            && more.remove(values.text("cluster.connectorNode"));
+    values.set(
+        "cluster.authorityNode", includesConnector ? "" : more.removeFirst(), "--authority-node");
+    values.remove(HelmValueDetector.MORE_AUTHORITIES);
+    values.detect(HelmValueDetector.MORE_AUTHORITIES, more, "--authority-node");
+  }
 }

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import static io.selvedge.kube.client.KubeApiClient.JSON;
-
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
@@ -37,7 +34,8 @@ import picocli.CommandLine.Option;
     footer = {
       "  selvedge install --registry registry.example/selvedge",
       "  selvedge install --registry registry.example/selvedge --dry-run",
-      "  selvedge install --registry registry.example/selvedge --token-file token"
+      "  selvedge install --registry registry.example/selvedge --token-file token",
+      "  selvedge install --authority-node cloud2,cloud3,cloud4 --database-secret database"
     })
 public final class InstallCommand extends CliCommand {
   @Mixin private HelmValueOptions given;
@@ -103,12 +101,6 @@ public final class InstallCommand extends CliCommand {
       paramLabel = "NAME",
       description = "Use 'production' to keep the authority's keys off the connector.")
   private @Nullable String profile;
-
-  @Option(
-      names = "--authority-node",
-      paramLabel = "NODE",
-      description = "Cloud node that runs the authority instead of the connector.")
-  private @Nullable String authorityNode;
 
   @Option(
       names = "--keys",
@@ -185,6 +177,10 @@ public final class InstallCommand extends CliCommand {
       if (!release.exists()) {
         requireNoUnfinishedPurge(session.cluster(), facts);
       }
+      if (!values.text("cluster.databaseSecret").isEmpty() && !facts.hasFabricRun()) {
+        prepareNamespace(session.cluster(), facts);
+        session.runHooks(values, facts.version());
+      }
       var keys = prepareKeys(session, facts, plan);
       boolean withoutKeys =
           keys == null && session.cluster().get(FabricKeyDirectory.SECRET_PATH).isMissingNode();
@@ -255,7 +251,7 @@ public final class InstallCommand extends CliCommand {
     values.setOption("cluster.name", name, "--name");
     values.setOption("cluster.connectorNode", connector, "--connector");
     values.setOption("cluster.connectorPublicAddresses", addresses, "--connector-address");
-    values.setOption("cluster.authorityNode", authorityNode, "--authority-node");
+    given.setAuthorityNodes(values);
     values.setOption("cluster.clusterCIDR", podCidrs, "--pod-cidr");
     values.setOption("cluster.serviceClusterIPRange", serviceCidrs, "--service-cidr");
     values.setOption("cluster.cniType", "none".equals(cni) ? "" : cni, "--cni");
@@ -383,10 +379,7 @@ public final class InstallCommand extends CliCommand {
     labeled.sort(Comparator.comparing(each -> !plan.edges().contains(each.getKey())));
     for (var each : labeled) {
       var label = each.getValue().split("=", 2);
-      var patch = JSON.createObjectNode();
-      patch.withObject("/metadata/labels").put(label[0], label[1]);
-      cluster.patch(KubeObjects.create("v1", "Node", each.getKey()), PatchType.JSON_MERGE, patch);
-      session.print("labeled %s %s".formatted(each.getKey(), each.getValue()));
+      session.label(each.getKey(), label[0], label[1]);
     }
     for (var set : toPatch) {
       if (!set.isOwnedByCalicoOperator()) {
@@ -394,6 +387,11 @@ public final class InstallCommand extends CliCommand {
         session.print("excluded the edges from the DaemonSet " + KubeObjects.name(set.daemonSet()));
       }
     }
+    prepareNamespace(cluster, facts);
+  }
+
+  private static void prepareNamespace(
+      InstallKubernetesClient cluster, KubernetesClusterFacts facts) throws IOException {
     if (!KubeObjects.labels(facts.named("Namespace", "selvedge"))
         .has(PreflightChecks.ENFORCE_LABEL)) {
       var namespace = KubeObjects.create("v1", "Namespace", "selvedge");
@@ -414,10 +412,11 @@ public final class InstallCommand extends CliCommand {
       root = FabricKeyDirectory.isInCluster(facts) ? "" : keys.root();
     }
     if (facts.keyRecord().isMissingNode()) {
-      cluster.apply(FabricKeyDirectory.record(plan.name(), plan.authorityNode(), root));
+      cluster.apply(
+          FabricKeyDirectory.record(plan.name(), String.join(",", plan.authorityNodes()), root));
     }
     if (keys != null) {
-      keys.markDelivered(plan.authorityNode().equals(plan.connector()));
+      keys.markDelivered(plan.values().text("cluster.authorityNode").isEmpty());
     }
   }
 
@@ -446,10 +445,14 @@ public final class InstallCommand extends CliCommand {
                   .asText())) {
         areKeysUsed = false;
         session.cluster().delete(FabricKeyDirectory.SECRET_PATH);
-        session.cluster().apply(FabricKeyDirectory.record(plan.name(), plan.authorityNode(), ""));
+        session
+            .cluster()
+            .apply(
+                FabricKeyDirectory.record(
+                    plan.name(), String.join(",", plan.authorityNodes()), ""));
         next.add(
             "%s still had the authority of an earlier installation: keep the earlier keys, because the keys in %s are not in use"
-                .formatted(plan.authorityNode(), keys.directory()));
+                .formatted(plan.authorityNodes().getFirst(), keys.directory()));
       }
     }
     if (keys != null && areKeysUsed) {

@@ -32,9 +32,9 @@ record InstallPlan(
     return values.text("cluster.connectorNode");
   }
 
-  /** Returns the name of the Node that stores the authority's keys. */
-  String authorityNode() {
-    return HelmValueDetector.authorityNode(values);
+  /** Returns the names of the Nodes that store the authority's keys. */
+  List<String> authorityNodes() {
+    return HelmValueDetector.authorityNodes(values);
   }
 
   /** Returns one {@code kubectl label} command for each label to add. */

@@ -87,14 +87,16 @@ record InstallProgress(
 
   /** Returns the state of the rolling update, or the reason why the operator reports none. */
   static RolloutStatus rolloutStatus(KubernetesClusterFacts facts) {
-    for (var pod : authorityPods(facts)) {
-      if (isFailing(pod) && !PreflightChecks.isOffline(facts.named("Node", pod.node()))) {
-        // The operator runs in this pod, and so cannot report that the rollout has stopped.
-        return new RolloutStatus(
-            isOutdated(pod, facts) ? RolloutPhase.UPDATING : RolloutPhase.STOPPED,
-            "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
-                .formatted(pod.failure(), pod.name()));
-      }
+    var failing =
+        authorityPods(facts).stream().filter(pod -> isFailing(pod) && !pod.lacksKeys()).toList();
+    long running = authorityPods(facts).size() - failing.size();
+    if (!failing.isEmpty() && running * 2 <= AgentPodClient.authorityNodes(facts.fabric()).size()) {
+      // Without a majority of these pods, no operator reports that the rollout has stopped.
+      var pod = failing.getFirst();
+      return new RolloutStatus(
+          isOutdated(pod, facts) ? RolloutPhase.UPDATING : RolloutPhase.STOPPED,
+          "the authority's pod is not running; %s: see 'kubectl -n selvedge logs %s'"
+              .formatted(pod.failure(), pod.name()));
     }
     var operator = facts.named("ConfigMap", "operator").path("data");
     var generations =
@@ -265,12 +267,13 @@ record InstallProgress(
         .toList();
   }
 
-  /** Returns the pods on the authority's node that are not being deleted. */
+  /** Returns the pods on the online authority nodes that are not being deleted. */
   static List<AgentPod> authorityPods(KubernetesClusterFacts facts) {
-    var node = AgentPodClient.authorityNode(facts.fabric());
+    var nodes = AgentPodClient.authorityNodes(facts.fabric());
     return facts.all("Pod").stream()
         .map(AgentPod::of)
-        .filter(pod -> pod.component().equals("cloud") && pod.node().equals(node))
+        .filter(pod -> pod.component().equals("cloud") && nodes.contains(pod.node()))
+        .filter(pod -> !PreflightChecks.isOffline(facts.named("Node", pod.node())))
         .filter(pod -> pod.phase() != AgentPod.Phase.DELETED)
         .toList();
   }
@@ -279,7 +282,7 @@ record InstallProgress(
     return pod.phase() == AgentPod.Phase.WAITING && !pod.failure().isEmpty();
   }
 
-  private static boolean isOutdated(AgentPod pod, KubernetesClusterFacts facts) {
+  static boolean isOutdated(AgentPod pod, KubernetesClusterFacts facts) {
     var template = facts.named("DaemonSet", "cloud").at("/spec/template");
     var hash = KubeObjects.annotation(template, "selvedge.io/hash");
     return !hash.isEmpty() && !pod.hash().equals(hash);

@@ -456,7 +456,11 @@ final class PreflightChecks {
 
   private void checkNodes() {
     var offline = nodeNames(PreflightChecks::isOffline);
-    for (var node : new TreeSet<>(List.of(plan.connector(), plan.authorityNode()))) {
+    var needed = new TreeSet<>(List.of(plan.connector()));
+    if (plan.authorityNodes().size() == 1 || !facts.hasFabricRun()) {
+      needed.addAll(plan.authorityNodes());
+    }
+    for (var node : needed) {
       if (offline.remove(node)) {
         fail(
             "nodes",

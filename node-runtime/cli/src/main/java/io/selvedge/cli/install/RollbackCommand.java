@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
+import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
@@ -44,8 +45,10 @@ public final class RollbackCommand extends CliCommand {
         session.rollBack(target.number());
       }
       // The operator runs in this pod, and so cannot replace it if it crashes or hangs.
-      for (var pod : InstallProgress.authorityPods(cluster.readProgress())) {
-        if (!pod.ready()) {
+      var facts = cluster.readProgress();
+      boolean isAlone = AgentPodClient.authorityNodes(facts.fabric()).size() == 1;
+      for (var pod : InstallProgress.authorityPods(facts)) {
+        if (!pod.ready() && (isAlone || InstallProgress.isOutdated(pod, facts))) {
           cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/" + pod.name());
           session.print(
               "deleted the authority's pod %s, which was not ready".formatted(pod.name()));

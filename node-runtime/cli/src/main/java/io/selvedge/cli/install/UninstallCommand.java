@@ -50,7 +50,9 @@ public final class UninstallCommand extends CliCommand {
 
   @Option(
       names = "--purge",
-      description = "Also delete the authority's keys and the audit log from their host.")
+      description =
+          "Also delete the authority's keys and the audit log from their hosts. A PostgreSQL"
+              + " database remains.")
   private boolean purge;
 
   @Mixin private ConfirmationPrompt prompt;
@@ -90,10 +92,15 @@ public final class UninstallCommand extends CliCommand {
       if (working != null && facts.hasFabricRun()) {
         requireCleanupPossible(release, working, cluster.readProgress());
       }
+      var database = values.text("cluster.databaseSecret");
       var action =
           "remove Selvedge%s from the cluster %s and disconnect its pods"
               .formatted(
-                  deletesAuthority ? ", the authority's keys and the audit log" : "",
+                  !deletesAuthority
+                      ? ""
+                      : database.isEmpty()
+                          ? ", the authority's keys and the audit log"
+                          : " and the authority's keys, but not its PostgreSQL database,",
                   facts.server());
       if (options.dryRun.isSet()) {
         return options.dryRun.report(out(), "would " + action);
@@ -101,7 +108,7 @@ public final class UninstallCommand extends CliCommand {
       prompt.confirm(action);
       var node =
           release.exists()
-              ? HelmValueDetector.authorityNode(values)
+              ? String.join(",", HelmValueDetector.authorityNodes(values))
               : facts.keyRecord().path("node").asText("the authority's host");
       if (release.exists()) {
         if (working != null && !working.equals(release.revisions().getLast())) {
@@ -169,6 +176,11 @@ public final class UninstallCommand extends CliCommand {
         }
         remains.addAll(offline);
       }
+      if (!database.isEmpty() || (deletesAuthority && !release.exists())) {
+        remains.add(
+            "any PostgreSQL database of the authority, with the audit log, and its Secret; a new"
+                + " fabric needs an empty database");
+      }
       remains.add(
           "the namespace selvedge, with the list of revoked nodes; after all hosts are clean:"
               + " kubectl delete namespace selvedge");
@@ -230,8 +242,8 @@ public final class UninstallCommand extends CliCommand {
   }
 
   /** Returns the error for a purge that no cleanup pod can perform. */
-  static CommandException purgeFailure(KubernetesClusterFacts facts, String authorityNode) {
-    var hosts = new TreeSet<>(List.of(authorityNode));
+  static CommandException purgeFailure(KubernetesClusterFacts facts, String authorityNodes) {
+    var hosts = new TreeSet<>(List.of(authorityNodes.split(",", -1)));
     facts.nodes().stream()
         .filter(node -> KubeObjects.labels(node).has(IntentAssembler.CONNECTOR_LABEL))
         .forEach(node -> hosts.add(KubeObjects.name(node)));

@@ -17,7 +17,11 @@ import picocli.CommandLine.Mixin;
       "Retains the Helm values, applies the CRDs, runs Helm and waits until every reachable node is"
           + " updated. With --dry-run, prints the Helm values."
     },
-    footer = {"  selvedge upgrade", "  selvedge upgrade --set monitoring.rules=true"})
+    footer = {
+      "  selvedge upgrade",
+      "  selvedge upgrade --set monitoring.rules=true",
+      "  selvedge upgrade --authority-node cloud2,cloud3,cloud4"
+    })
 public final class UpgradeCommand extends CliCommand {
   @Mixin private HelmValueOptions given;
 
@@ -31,6 +35,7 @@ public final class UpgradeCommand extends CliCommand {
       var installed = release.requireDeployed();
       var facts = session.cluster().readFacts();
       var values = session.values(release, given);
+      given.setAuthorityNodes(values);
       HelmReleaseSteps.requireNoProblems(HelmValueDetector.rejectedChanges(facts, values));
       var failed =
           session.report(PreflightChecks.checkTools(facts, session.probe(List.of())), given);

@@ -5,23 +5,34 @@ package io.selvedge.cli.kube;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.LocalPortForward;
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.CommandFailure;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.io.OutputStream;
+import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.URLEncoder;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +49,19 @@ public final class AgentPodClient {
   static final String FABRICS = "/apis/selvedge.io/v1alpha1/fabrics";
 
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(45);
+  private static final Duration DIAGNOSTICS_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final int ATTEMPTS_BEFORE_NOTICE = 3;
+
+  /** The file that exists only in the pod of the active authority. */
+  private static final String ACTIVE_FILE = "/var/lib/selvedge/node/active";
+
+  /** A request that succeeds only for the active authority, by the name of a node or pod. */
+  public interface ActiveProbe<T> {
+    T send(String name) throws IOException, InterruptedException;
+  }
 
   /** The pod of a node agent, as the API server returned it. */
   public record Pod(JsonNode json) {
@@ -83,8 +107,16 @@ public final class AgentPodClient {
 
   final KubeApiClient client;
 
+  private final PrintWriter progress;
+
   public AgentPodClient(KubeApiClient client) {
+    this(client, new PrintWriter(System.err, true, Charset.defaultCharset()));
+  }
+
+  /** Creates a client that prints a message when it waits for a failover. */
+  public AgentPodClient(KubeApiClient client, PrintWriter progress) {
     this.client = client;
+    this.progress = progress;
   }
 
   /** Returns the pods of all node agents, sorted by node. */
@@ -92,29 +124,112 @@ public final class AgentPodClient {
     return list("");
   }
 
-  /**
-   * Returns the running pod of the authority, on the node that the Fabric specifies. Labels alone
-   * do not identify this pod: a kubelet can create a pod with any labels, and further cloud pods do
-   * not have the authority's directory.
-   */
+  /** Returns the running pod of the active authority, and waits for it during a failover. */
   public Pod authority() throws IOException {
-    var node = authorityNode(fabric());
+    return authorityWith(ACTIVE_FILE, FAILOVER_TIMEOUT);
+  }
+
+  /** Returns the pod of the active authority, or else of any authority node that responds. */
+  public Pod authorityOrStandby() throws IOException {
+    try {
+      return authorityWith(ACTIVE_FILE, DIAGNOSTICS_TIMEOUT);
+    } catch (CommandException _) {
+      var pod = authorityWith("/", DIAGNOSTICS_TIMEOUT.multipliedBy(2));
+      progress.printf("warning: no authority node is active; asking %s%n", pod.node()).flush();
+      return pod;
+    }
+  }
+
+  /** Returns the pod of the only authority, or of the first one that has a file. */
+  private Pod authorityWith(String file, Duration timeout) throws IOException {
+    var nodes = authorityNodes(fabric());
+    if (nodes.size() == 1) {
+      return authorityOn(nodes.getFirst());
+    }
+    return firstReply(
+        nodes,
+        timeout,
+        node -> {
+          var pod = authorityOn(node);
+          var ignored = OutputStream.nullOutputStream();
+          if (exec(pod, List.of("test", "-e", file), ignored, ignored) != 0) {
+            throw new IOException("it is a standby node");
+          }
+          return pod;
+        });
+  }
+
+  /**
+   * Returns the authority's running pod on a node that the Fabric specifies. Labels alone do not
+   * identify this pod, because a kubelet can create a pod with any labels.
+   */
+  public Pod authorityOn(String node) throws IOException {
     return running(
         cloudPods().stream().filter(pod -> pod.node().equals(node)).toList(),
         "of the authority on the node " + node);
   }
 
-  /** Returns the name of the node on which a Fabric places the authority. */
-  public static String authorityNode(JsonNode fabric) {
-    return fabric
-        .at("/metadata/annotations/selvedge.io~1authority-node")
-        .asText(fabric.at("/spec/connectors/0/node").asText());
+  /** Returns the names of the nodes on which a Fabric places the authority. */
+  public static List<String> authorityNodes(JsonNode fabric) {
+    var annotations = fabric.at("/metadata/annotations");
+    var first =
+        annotations
+            .path("selvedge.io/authority-node")
+            .asText(fabric.at("/spec/connectors/0/node").asText());
+    return List.of(
+        (first + "," + annotations.path("selvedge.io/more-authority-nodes").asText())
+            .split(",", 0));
   }
 
-  /** Returns the names of all authority nodes of a Fabric. */
-  public static List<String> authorityNodes(JsonNode fabric) {
-    var more = fabric.at("/metadata/annotations/selvedge.io~1more-authority-nodes").asText();
-    return List.of((authorityNode(fabric) + "," + more).split(",", 0));
+  /** Returns the reply of the active authority, and waits for it during a failover. */
+  public <T> T firstReply(List<String> names, ActiveProbe<T> probe) throws IOException {
+    return firstReply(names, FAILOVER_TIMEOUT, probe);
+  }
+
+  /** Repeats a probe for all names at once, because a request to a dead kubelet hangs. */
+  private <T> T firstReply(List<String> names, Duration timeout, ActiveProbe<T> probe)
+      throws IOException {
+    var failures = new ConcurrentSkipListMap<String, String>();
+    var isAnnounced = new AtomicBoolean();
+    var tasks = new ArrayList<Callable<T>>();
+    for (var name : names) {
+      failures.put(name, "it does not respond");
+      tasks.add(() -> {
+        for (int attempt = 1; ; attempt++) {
+          try {
+            return probe.send(name);
+          } catch (IOException | CommandException failed) {
+            if (failed instanceof CommandException denied && denied.code() == ExitCode.REFUSED) {
+              throw denied;
+            }
+            failures.put(name, CommandFailure.firstLine(failed).split(";", 2)[0]);
+          }
+          Thread.sleep(RETRY_DELAY);
+          if (attempt == ATTEMPTS_BEFORE_NOTICE && !isAnnounced.getAndSet(true)) {
+            progress.printf("waiting for an authority node to become active%n").flush();
+          }
+        }
+      });
+    }
+    var threads = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().factory());
+    try {
+      return threads.invokeAny(tasks, timeout.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException expired) {
+      throw new CommandException(
+          ExitCode.UNREACHABLE,
+          "no authority node is active %s; check that most of these nodes and the database are running"
+              .formatted(failures),
+          expired);
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof RuntimeException cause
+          ? cause
+          : new RuntimeException(failed);
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } finally {
+      threads.shutdownNow();
+    }
   }
 
   /** Returns the pod with a name, or null if it does not run or a kubelet has created it. */

@@ -20,6 +20,7 @@ import java.util.Locale;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Adds the objects, events, logs and node bundles of a Kubernetes cluster to a support bundle. */
 public final class KubernetesSupportCollector {
@@ -31,6 +32,7 @@ public final class KubernetesSupportCollector {
 
   private final KubeApiClient client;
   private final AgentPodClient pods;
+  private AgentPodClient.@Nullable Pod authority;
 
   /** Limits the processes in the authority's pod, which share its memory. */
   private final Semaphore authorityCommands = new Semaphore(3);
@@ -76,12 +78,20 @@ public final class KubernetesSupportCollector {
       bundle.addText(
           fileOf(command),
           () -> {
-            var output = pods.selvedge(pods.authority(), command.split(" ", -1));
+            var output = pods.selvedge(authority(), command.split(" ", -1));
             return (output.out() + output.err()).getBytes(StandardCharsets.UTF_8);
           });
     }
     addPods(bundle, all.stream().filter(pod -> !pod.component().equals("edge")).toList());
     addPods(bundle, all.stream().filter(pod -> pod.component().equals("edge")).toList());
+  }
+
+  /** Finds the authority only once, because that takes seconds while no node is active. */
+  private synchronized AgentPodClient.Pod authority() throws IOException {
+    if (authority == null) {
+      authority = pods.authorityOrStandby();
+    }
+    return authority;
   }
 
   private void addPods(FabricSupportBundle bundle, List<AgentPodClient.Pod> all) {
@@ -107,7 +117,7 @@ public final class KubernetesSupportCollector {
     Exception tunnel;
     authorityCommands.acquireUninterruptibly();
     try {
-      return collectIn(pods.authority(), "--node=" + pod.node());
+      return collectIn(authority(), "--node=" + pod.node());
     } catch (IOException | CommandException failed) {
       tunnel = failed;
     } finally {

@@ -33,7 +33,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
   @Option(
       names = "--node",
       paramLabel = "NODE",
-      description = "Node of the authority, if there are several.")
+      description = "Node of the authority (default: the active node, or the first for a restore).")
   private @Nullable String node;
 
   @Parameters(paramLabel = "FILE", description = "Tar file on this host.")
@@ -47,7 +47,11 @@ public abstract sealed class PodBackupCommand extends CliCommand {
     var messages = new ByteArrayOutputStream();
     try (var client = cluster.connectOrUsePodAccount()) {
       var pods = new AgentPodClient(client);
-      var pod = pods.onNode(node);
+      // No node is active before a restore, which starts on the first one.
+      var pod =
+          node == null && this instanceof Restore
+              ? pods.authorityOn(AgentPodClient.authorityNodes(pods.fabric()).getFirst())
+              : pods.onNode(node);
       if (!pod.runsAuthority()) {
         throw CommandException.usage(node + " does not run the authority; omit --node");
       }

@@ -307,6 +307,22 @@ class HelmValueDetectorTest {
   }
 
   @Test
+  void labelsEveryAuthorityNodeAndRejectsEdges() {
+    var cluster = InstallFixture.typical().node("cloud3", "{}", "spec: {}");
+    var plan = cluster.plan("cluster: { moreAuthorityNodes: [cloud2, cloud3] }");
+    assertThat(plan.problems()).isEmpty();
+    assertThat(plan.labelCommands())
+        .containsExactly(
+            "kubectl label --overwrite node cloud1 node-role.kubernetes.io/connector=",
+            "kubectl label --overwrite node cloud2 cloud3"
+                + " node-role.kubernetes.io/selvedge-authority=");
+    assertThat(cluster.plan("cluster: { moreAuthorityNodes: [edge1, typo] }").problems())
+        .satisfiesExactly(
+            first -> assertThat(first).contains("edge1 is an edge"),
+            second -> assertThat(second).contains("'typo', which does not exist"));
+  }
+
+  @Test
   void retainedAuthorityFixesTheNameAndTheNode() {
     var cluster =
         InstallFixture.typical()
@@ -316,6 +332,6 @@ class HelmValueDetectorTest {
     assertThat(
             String.join(
                 "\n", cluster.plan("cluster: { name: new, connectorNode: cloud2 }").problems()))
-        .contains("cannot be renamed", "keys are on cloud1", "a Node of the same name");
+        .contains("cannot be renamed", "keys are on cloud1", "cluster.restoreNode=cloud2");
   }
 }

@@ -36,7 +36,8 @@ import java.util.stream.Stream;
 
 /**
  * Computes one round of the rolling update: first the canaries, then the other edges and cloud
- * agents in parallel, then one connector at a time, and last the operator's own pod.
+ * agents in parallel, then one connector or standby authority at a time, and last the operator's
+ * own pod.
  *
  * <p>Each {@link RolloutNode} is in one state. An outdated pod is replaced if no {@link Rule}
  * forbids it. The round depends only on its inputs, so the operator can restart at any time.
@@ -89,11 +90,23 @@ public final class AgentRollingUpdate {
     UPDATE_CONNECTORS_ALONE,
     MAX_UNAVAILABLE,
     KEEP_A_WORKING_CONNECTOR,
+    KEEP_A_MAJORITY,
     ONE_NODE_PER_SITE
+  }
+
+  /**
+   * The nodes of a highly available authority.
+   *
+   * @param names the nodes that the cloud DaemonSet selects, including any whose Node is missing
+   * @param active the node on which the operator runs
+   */
+  public record Authorities(Set<String> names, String active) {
+    public static final Authorities SINGLE = new Authorities(Set.of(), "");
   }
 
   private final List<RolloutNode> nodes = new ArrayList<>();
   private final List<RolloutNode> connectors;
+  private final Authorities authorities;
   private final RolloutSettings settings;
   private final long now;
 
@@ -117,8 +130,10 @@ public final class AgentRollingUpdate {
       List<AgentPod> pods,
       Predicate<AgentPod> isOutdated,
       Function<String, NodeHealth> health,
+      Authorities authorities,
       RolloutSettings settings,
       long now) {
+    this.authorities = authorities;
     this.settings = settings;
     this.now = now;
     var byNode = new HashMap<String, AgentPod>();
@@ -138,10 +153,12 @@ public final class AgentRollingUpdate {
   public Step nextStep(RolloutState stored, String release) {
     var previous = stored.towards(release, now);
     nodes.forEach(node -> node.observe(previous, now));
-    nodes.removeIf(node -> node.pod() == null && node.update() == null && !node.facts().edge());
+    nodes.removeIf(node ->
+        node.pod() == null && node.update() == null && !node.facts().edge() && !isAuthority(node));
     var candidates = new ArrayList<>(in(PENDING, BROKEN, NEEDS_REPAIR));
     candidates.sort(
         Comparator.comparingInt(AgentRollingUpdate::rank)
+            .thenComparing(node -> node.name().equals(authorities.active()))
             .thenComparing(node -> !previous.updates().containsKey(node.name())));
 
     long observation = previous.canaryPassed() ? 0 : observeCanaries(previous, candidates);
@@ -164,6 +181,8 @@ public final class AgentRollingUpdate {
         waiting.put(node.name(), "another node of its site is unavailable");
       } else if (broken.get() == Rule.KEEP_A_WORKING_CONNECTOR) {
         waiting.putAll(reasons(select(connectors, other -> !other.isAvailable())));
+      } else if (broken.get() == Rule.KEEP_A_MAJORITY) {
+        waiting.putAll(unavailableAuthorities());
       }
     }
     return summarize(nextState(previous), deletions, waiting, observation);
@@ -190,11 +209,42 @@ public final class AgentRollingUpdate {
           isFailedConnector
               || !connectors.contains(node)
               || connectors.stream().allMatch(other -> other == node || canTakeOver(other, node));
+      case KEEP_A_MAJORITY -> !isAuthority(node) || keepsMajority(node);
       case ONE_NODE_PER_SITE ->
           node.isConnector()
               || (node.is(NEEDS_REPAIR) && node.isFailing())
               || !busySites.contains(node.site());
     };
+  }
+
+  private boolean keepsMajority(RolloutNode node) {
+    var others = select(nodes, other -> other != node && isAuthority(other));
+    if (node.is(NEEDS_REPAIR)) {
+      return node.isFailing() || others.stream().noneMatch(other -> other.is(UPDATING));
+    }
+    if (node.is(BROKEN)) {
+      // The node may recover by itself, which it would not with a broken release.
+      return others.stream().noneMatch(other -> other.is(UPDATING, RELAPSED, FAILED));
+    }
+    boolean goesLast = node.name().equals(authorities.active()) && node.isAvailable();
+    return others.size() == authorities.names().size() - 1
+        && others.stream()
+            .allMatch(other ->
+                canTakeOver(other, node)
+                    && !other.is(STARTING)
+                    && !(goesLast && other.isOutdated()));
+  }
+
+  private boolean isAuthority(RolloutNode node) {
+    return authorities.names().contains(node.name());
+  }
+
+  private Map<String, String> unavailableAuthorities() {
+    var reasons = reasons(select(nodes, node -> isAuthority(node) && !node.isAvailable()));
+    authorities.names().stream()
+        .filter(name -> nodes.stream().noneMatch(node -> node.name().equals(name)))
+        .forEach(name -> reasons.put(name, "its Node is missing"));
+    return reasons;
   }
 
   /** Returns whether a connector is at least as healthy as the one that is to be replaced. */

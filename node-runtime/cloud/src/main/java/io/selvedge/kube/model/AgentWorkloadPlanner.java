@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.model.AgentPod.Phase;
+import io.selvedge.kube.model.AgentRollingUpdate.Authorities;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
@@ -16,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -108,7 +110,8 @@ final class AgentWorkloadPlanner {
   }
 
   OperatorReconcilePlan reconcile(
-      Function<String, AgentRollingUpdate.NodeHealth> health, Instant now) throws IOException {
+      Function<String, AgentRollingUpdate.NodeHealth> health, String activeNode, Instant now)
+      throws IOException {
     var passed = passedRelease();
     var sets =
         KubernetesObjectDiff.between(ManagedResourceKind.DAEMON_SET, live, passed.daemonSets());
@@ -140,6 +143,7 @@ final class AgentWorkloadPlanner {
                     live.pods().stream().filter(this::isManaged).toList(),
                     this::isOutdated,
                     health,
+                    authorities(activeNode),
                     workloads.rollout(),
                     now.getEpochSecond())
                 .nextStep(state, release)
@@ -175,6 +179,14 @@ final class AgentWorkloadPlanner {
         step.phase() != RolloutPhase.COMPLETE,
         settled ? report(step, history) : null,
         !history.equals(recorded));
+  }
+
+  private Authorities authorities(String activeNode) {
+    var names = new HashSet<String>();
+    for (var term : cloud.at("/spec/template" + PodTemplates.AFFINITY + "/nodeSelectorTerms")) {
+      names.addAll(KubeObjects.texts(term.at("/matchFields/0/values")));
+    }
+    return names.size() > 1 ? new Authorities(names, activeNode) : Authorities.SINGLE;
   }
 
   private RolloutReport report(AgentRollingUpdate.Step step, RolloutHistory history) {

@@ -48,6 +48,7 @@ public record OperatorReconcilePlan(
       JoinConfig joinConfig,
       LiveKubeObjects live,
       Function<String, AgentRollingUpdate.NodeHealth> health,
+      String activeNode,
       Instant now)
       throws IOException {
     var writes = new ArrayList<KubeWriteRequest>();
@@ -76,7 +77,8 @@ public record OperatorReconcilePlan(
       return new OperatorReconcilePlan(writes, /* requeue= */ false, null, /* isNewStage= */ false);
     }
     var pods =
-        new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live).reconcile(health, now);
+        new AgentWorkloadPlanner(facts, facts.workloads(), joinConfig, live)
+            .reconcile(health, activeNode, now);
     writes.addAll(pods.writes());
     return new OperatorReconcilePlan(writes, pods.requeue(), pods.rollout(), pods.isNewStage());
   }

@@ -66,6 +66,12 @@ public final class Operator implements ControlLoop.Task {
     /** Returns whether this cloud node is the one that currently runs the operator. */
     boolean isLeader();
 
+    /** Returns the name of this node. */
+    String name();
+
+    /** Returns whether a node that hosts the authority is not a working member of its cluster. */
+    boolean isOutsideCluster(String node);
+
     /** Returns the current intent, or null if none has been accepted yet. */
     @Nullable Intent intent();
 
@@ -220,8 +226,13 @@ public final class Operator implements ControlLoop.Task {
           if (pollCache.isEmpty()) {
             pollCache.add(host.pollNodes(live.nodesInRollout()));
           }
-          return health(node, facts.fabric().connectors().containsKey(node), pollCache.getFirst());
+          var health =
+              health(node, facts.fabric().connectors().containsKey(node), pollCache.getFirst());
+          return health == AgentRollingUpdate.NodeHealth.HEALTHY && host.isOutsideCluster(node)
+              ? AgentRollingUpdate.NodeHealth.DEGRADED
+              : health;
         },
+        host.name(),
         Instant.now());
   }
 

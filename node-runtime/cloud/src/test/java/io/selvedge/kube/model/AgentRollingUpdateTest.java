@@ -485,6 +485,7 @@ class AgentRollingUpdateTest {
                 pods,
                 pod -> !pod.hash().equals(release),
                 name -> host(name).health,
+                AgentRollingUpdate.Authorities.SINGLE,
                 RolloutSettings.of(settings),
                 now)
             .nextStep(RolloutState.read(stored), release);

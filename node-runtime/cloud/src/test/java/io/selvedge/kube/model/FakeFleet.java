@@ -48,6 +48,12 @@ final class FakeFleet {
     /** Whether the agent fails with every release, as during a reboot. */
     boolean isRestarting;
 
+    /** Whether the node hosts the authority, but is not a connector. */
+    boolean isSeparateAuthority;
+
+    /** Whether the agent works, but is not a member of the Akka cluster. */
+    boolean isOutsideCluster;
+
     Host(String name, String component, String site) {
       this.name = name;
       this.component = component;
@@ -76,6 +82,9 @@ final class FakeFleet {
   /** Decides whether the pod of a host crashes. */
   Predicate<Host> crashes = _ -> false;
 
+  /** The node on which the operator runs. */
+  String active = "cloud";
+
   long now;
 
   private final Map<ManagedResourceKind, Map<String, JsonNode>> objects =
@@ -92,9 +101,19 @@ final class FakeFleet {
   void release(String image) {
     workloads.put("image", image).put("strongswanImage", "strongswan");
     var template = PodTemplates.agent(PodTemplates.CLOUD, new AgentPodSettings(workloads, 1));
+    var terms = template.withObject(PodTemplates.AFFINITY).putArray("nodeSelectorTerms");
+    for (var host : authorities()) {
+      terms.addObject().putArray("matchFields").addObject().putArray("values").add(host.name);
+    }
     var set = ManagedResourceKind.DAEMON_SET.newObject(PodTemplates.CLOUD);
     set.withObject("/spec").set("template", KubernetesObjectDiff.withHash(template, image));
     of(ManagedResourceKind.DAEMON_SET).put(PodTemplates.CLOUD, set);
+  }
+
+  List<Host> authorities() {
+    return hosts.values().stream()
+        .filter(host -> host.component.equals(PodTemplates.CLOUD))
+        .toList();
   }
 
   JsonNode state() {
@@ -116,7 +135,10 @@ final class FakeFleet {
             new NodeFacts(
                 name,
                 name,
-                Set.of(host.isConnector() ? NodeRole.CONNECTOR : NodeRole.EDGE),
+                Set.of(
+                    host.isSeparateAuthority
+                        ? NodeRole.CLOUD
+                        : host.isConnector() ? NodeRole.CONNECTOR : NodeRole.EDGE),
                 host.isOnline,
                 host.site,
                 host.labels,
@@ -143,7 +165,11 @@ final class FakeFleet {
         new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes),
         new JoinConfig("00", "entrance", "audience", Map.of(), "id", List.of(), endpoint),
         new LiveKubeObjects(objects, pods.toList()),
-        name -> host(name).isWorking() ? NodeHealth.HEALTHY : NodeHealth.UNRESPONSIVE,
+        name ->
+            !host(name).isWorking()
+                ? NodeHealth.UNRESPONSIVE
+                : host(name).isOutsideCluster ? NodeHealth.DEGRADED : NodeHealth.HEALTHY,
+        active,
         Instant.ofEpochSecond(now));
   }
 
