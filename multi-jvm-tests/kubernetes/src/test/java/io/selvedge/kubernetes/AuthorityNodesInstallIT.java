@@ -231,6 +231,7 @@ class AuthorityNodesInstallIT {
       }
     }
     command.addAll(container.getCommand());
+    command.add("PATH=/nowhere\n" + command.removeLast()); // The image has only a few programs.
     return ProcessRunner.run(command, "");
   }
 }

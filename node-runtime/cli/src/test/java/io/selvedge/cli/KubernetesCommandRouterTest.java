@@ -245,13 +245,13 @@ class KubernetesCommandRouterTest {
   void followsTheActiveAuthorityWhileAKubeletHangs() throws IOException {
     useThreeAuthorities();
     server.hanging.add("pod-cloud1");
-    program("test", "[[ $POD = pod-cloud3 || $POD = pod-attacker ]]");
+    program("ls", "[[ $POD = pod-cloud3 || $POD = pod-attacker ]]");
     assertThat(run("get nodes")).isEqualTo(new Result(0, "pod-cloud3: get nodes\n", ""));
 
     // cloud2 takes over at the fifth request.
     var requests = directory.resolve("requests");
     program(
-        "test",
+        "ls",
         "[ $POD = pod-cloud2 ] && echo >>%s && [ $(wc -l <%1$s) -ge 5 ]".formatted(requests));
     assertThat(run("invite edge9"))
         .isEqualTo(
@@ -266,7 +266,7 @@ class KubernetesCommandRouterTest {
     useThreeAuthorities();
     server.hanging.add("pod-cloud1");
     server.rejections.put("pod-cloud2", 500);
-    program("test", "[ $2 = / ]");
+    program("ls", "[ $2 = / ]");
     var result = run("doctor");
     assertThat(result.out()).isEqualTo("pod-cloud3: doctor\n");
     assertThat(result.err()).contains("no authority node is active; asking cloud3");

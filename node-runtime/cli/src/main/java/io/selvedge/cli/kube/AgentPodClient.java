@@ -152,7 +152,8 @@ public final class AgentPodClient {
         node -> {
           var pod = authorityOn(node);
           var ignored = OutputStream.nullOutputStream();
-          if (exec(pod, List.of("test", "-e", file), ignored, ignored) != 0) {
+          // The image has no program 'test'.
+          if (exec(pod, List.of("ls", "-d", file), ignored, ignored) != 0) {
             throw new IOException("it is a standby node");
           }
           return pod;
