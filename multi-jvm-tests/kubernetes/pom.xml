@@ -18,6 +18,7 @@
   <dependencies>
     <dependency><groupId>io.selvedge</groupId><artifactId>lab</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.selvedge</groupId><artifactId>cli</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.selvedge</groupId><artifactId>postgres</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

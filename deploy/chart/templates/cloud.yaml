@@ -25,9 +25,13 @@
 {{- range $named }}
 {{- $_ = set . "matchExpressions" (list (dict "key" "node-role.kubernetes.io/connector" "operator" "DoesNotExist")) }}
 {{- end }}
-{{- $env = append $env (dict "name" "SELVEDGE_HOST_IP" "valueFrom" (dict "fieldRef" (dict "fieldPath" "status.hostIP"))) }}
-{{- $settings = print $settings " selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}
 {{- end }}
+{{- $env = append $env (dict "name" "SELVEDGE_HOST_IP" "valueFrom" (dict "fieldRef" (dict "fieldPath" "status.hostIP"))) }}
+{{- $settings = print $settings " selvedge.node.join-relay=on selvedge.node.authority.tokens.private-address=$(SELVEDGE_HOST_IP)" }}
+{{- /* A further authority node joins with this token. */}}
+{{- $token := dict "serviceAccountToken" (dict "path" "token" "audience" (print "selvedge.io/" .Values.cluster.name)) }}
+{{- $_ = set $node "volumeMounts" (append $node.volumeMounts (dict "name" "token" "mountPath" "/var/run/secrets/selvedge")) }}
+{{- $_ = set $pod "volumes" (append $pod.volumes (dict "name" "token" "projected" (dict "sources" (list $token)))) }}
 {{- $env = append $env (dict "name" "SELVEDGE_SETTINGS" "value" $settings) }}
 {{- /* Helm does not know the labels of this pod's Node, except for its role. */}}
 {{- $role := dict (print "node-role.kubernetes.io/" (ternary "connector" "selvedge-authority" (empty .Values.cluster.authorityNode))) "" }}

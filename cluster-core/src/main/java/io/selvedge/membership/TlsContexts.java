@@ -5,6 +5,7 @@ package io.selvedge.membership;
 import akka.actor.ActorSystem;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
+import io.selvedge.pki.TlsIdentity;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,17 +35,26 @@ public final class TlsContexts {
   }
 
   public static SSLContext of(TlsStores stores) throws IOException {
-    var password = stores.password().toCharArray();
+    return of(read(stores.keyStore()), read(stores.trustStore()), stores.password(), stores);
+  }
+
+  /** Returns a context for an identity that is not stored on disk. */
+  public static SSLContext of(TlsIdentity identity) throws IOException {
+    return of(identity.keyStore("-"), identity.trustStore("-"), "-", identity);
+  }
+
+  private static SSLContext of(byte[] keyStore, byte[] trustStore, String password, Object source)
+      throws IOException {
     try {
       var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-      keys.init(read(stores.keyStore(), password), password);
+      keys.init(parse(keyStore, password), password.toCharArray());
       var context = SSLContext.getInstance("TLSv1.3");
-      var trust = new NoExpiryTrustManager(read(stores.trustStore(), password));
+      var trust = new NoExpiryTrustManager(parse(trustStore, password));
       context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException unusable) {
       throw new IOException(
-          "failed to load the TLS stores " + stores + ": " + unusable.getMessage(), unusable);
+          "failed to load the TLS stores " + source + ": " + unusable.getMessage(), unusable);
     }
   }
 
@@ -52,7 +62,7 @@ public final class TlsContexts {
   public static Set<X509Certificate> trusted(TlsStores stores) throws IOException {
     try {
       return Set.of(
-          new NoExpiryTrustManager(read(stores.trustStore(), stores.password().toCharArray()))
+          new NoExpiryTrustManager(parse(read(stores.trustStore()), stores.password()))
               .getAcceptedIssuers());
     } catch (GeneralSecurityException unusable) {
       throw new IOException(
@@ -91,11 +101,14 @@ public final class TlsContexts {
     return new InspectingSslEngine(engine, TlsPeerAuthorizer.of(system), (_, _) -> {});
   }
 
-  private static KeyStore read(Path file, char[] password)
+  private static byte[] read(Path file) throws IOException {
+    return BoundedFileReader.read(file, SecretFile.MAX_KEY_BYTES);
+  }
+
+  private static KeyStore parse(byte[] content, String password)
       throws IOException, GeneralSecurityException {
     var store = KeyStore.getInstance("PKCS12");
-    store.load(
-        new ByteArrayInputStream(BoundedFileReader.read(file, SecretFile.MAX_KEY_BYTES)), password);
+    store.load(new ByteArrayInputStream(content), password.toCharArray());
     return store;
   }
 }

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +90,7 @@ public sealed interface Payload
    * @param communities the names of the Communities that the node may be a member of
    * @param backbone nodes in other sites to which this node maintains a control-only tunnel, so
    *     that sites without a common Community still exchange records; their grants list this node
-   *     too
+   *     too. Connectors and authority nodes list the authority nodes that are not connectors.
    * @param publicPort the UDP port on the public addresses that is forwarded to the node's port
    *     4500; 0 for the standard IKE ports
    */
@@ -120,9 +121,14 @@ public sealed interface Payload
 
     /** Returns a copy with another name and other pod CIDRs. */
     public NodeGrant with(String newName, SortedSet<Cidr> newPodCidrs) {
+      return with(newName, roles, newPodCidrs);
+    }
+
+    private NodeGrant with(
+        String newName, SortedSet<NodeRole> newRoles, SortedSet<Cidr> newPodCidrs) {
       return new NodeGrant(
           newName,
-          roles,
+          newRoles,
           site,
           zone,
           region,
@@ -135,6 +141,10 @@ public sealed interface Payload
           ikeKey,
           access,
           publicPort);
+    }
+
+    public NodeGrant withRoles(List<NodeRole> newRoles) {
+      return with(name, new TreeSet<>(newRoles), podCidrs);
     }
 
     public boolean isEdge() {

@@ -4,6 +4,7 @@ package io.selvedge.pki;
 
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
+import java.math.BigInteger;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPairGenerator;
@@ -13,6 +14,7 @@ import java.security.SecureRandom;
 import java.security.interfaces.ECPrivateKey;
 import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECPoint;
+import java.security.spec.ECPrivateKeySpec;
 import java.security.spec.ECPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
@@ -39,12 +41,27 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
           "not a P-256 key; create one with 'openssl genpkey -algorithm"
               + " EC -pkeyopt ec_paramgen_curve:P-256'");
     }
+    return of(ec);
+  }
+
+  /** Returns the key pair that a secret of 256 random bits determines. */
+  public static IkeKeys derive(byte[] secret) {
+    var curve = ((ECPrivateKey) generate(new SecureRandom()).privateKey()).getParams();
+    var spec = new ECPrivateKeySpec(new BigInteger(1, secret).mod(curve.getOrder()), curve);
+    try {
+      return of((ECPrivateKey) KeyFactory.getInstance("EC").generatePrivate(spec));
+    } catch (GeneralSecurityException impossible) {
+      throw new IllegalStateException(impossible);
+    }
+  }
+
+  private static IkeKeys of(ECPrivateKey ec) {
     var g = CustomNamedCurves.getByName(CURVE).getG();
     var w = g.multiply(ec.getS()).normalize();
     var point = new ECPoint(w.getAffineXCoord().toBigInteger(), w.getAffineYCoord().toBigInteger());
     try {
       var spec = new ECPublicKeySpec(point, ec.getParams());
-      return new IkeKeys(key, ikeKey(KeyFactory.getInstance("EC").generatePublic(spec)));
+      return new IkeKeys(ec, ikeKey(KeyFactory.getInstance("EC").generatePublic(spec)));
     } catch (GeneralSecurityException impossible) {
       throw new IllegalStateException(impossible);
     }

@@ -126,7 +126,11 @@ record DirectPath(
    */
   static @Nullable DirectPath between(TunnelEndpointNode a, TunnelEndpointNode b) {
     if (!a.payload().site().equals(b.payload().site())) {
-      return toPublicEnd(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
+      var path = toPublicEnd(NodePublicEndpoint.of(a), NodePublicEndpoint.of(b));
+      // Authority nodes without a public address are in the same private network.
+      if (path != null || !a.payload().hasAuthority() || !b.payload().hasAuthority()) {
+        return path;
+      }
     }
     return a.node().compareTo(b.node()) <= 0 ? onLan(a, b) : onLan(b, a);
   }

@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * @param controlPort the UDP port for gossip
  * @param gatewayPort the UDP port for reports
  * @param clusterPort the TCP port of the Akka cluster
- * @param apiPort the TCP port of the authority's API; 0 on nodes that neither serve nor call the
- *     API
+ * @param authorityPorts the TCP ports of the authority's API and join server; empty on nodes that
+ *     neither serve nor forward them
  * @param ipv6 whether the kernel supports IPv6; if not, no IPv6 resources are planned
  * @param inCloud whether the node was enrolled in a role other than edge; pods that use another CNI
  *     plugin then keep working if the node loses its grant
@@ -36,7 +36,7 @@ public record HostNetworkSettings(
     int controlPort,
     int gatewayPort,
     int clusterPort,
-    int apiPort,
+    List<Integer> authorityPorts,
     boolean ipv6,
     boolean inCloud,
     List<IpAddress> nameServers) {
@@ -261,7 +261,7 @@ public record HostNetworkSettings(
         controlPort,
         gatewayPort,
         clusterPort,
-        apiPort,
+        authorityPorts,
         ipv6,
         inCloud,
         nameServers);

@@ -33,8 +33,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
    * @param controlPort the UDP port for gossip between fabric addresses
    * @param gatewayPort the UDP port for reports between fabric addresses
    * @param clusterPort the TCP port of the Akka cluster between fabric addresses
-   * @param apiPort the TCP port of the authority's API between fabric addresses; 0 if the port is
-   *     not open
+   * @param authorityPorts the TCP ports of the authority that are open between fabric addresses
    * @param asymmetric whether replies to traffic that this node relays may return through another
    *     connector
    * @param protectedCidrs the prefixes that cover all protected addresses, so that other packets
@@ -53,7 +52,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
       int controlPort,
       int gatewayPort,
       int clusterPort,
-      int apiPort,
+      List<Integer> authorityPorts,
       boolean asymmetric,
       SortedSet<Cidr> protectedCidrs,
       SortedSet<IpAddress> rateLimitExempt,
@@ -74,7 +73,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
         int controlPort,
         int gatewayPort,
         int clusterPort,
-        int apiPort,
+        List<Integer> authorityPorts,
         boolean asymmetric,
         SortedSet<Cidr> protectedCidrs,
         SortedSet<IpAddress> rateLimitExempt) {
@@ -84,7 +83,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
           controlPort,
           gatewayPort,
           clusterPort,
-          apiPort,
+          authorityPorts,
           asymmetric,
           protectedCidrs,
           rateLimitExempt,
@@ -113,7 +112,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
           controlPort,
           gatewayPort,
           clusterPort,
-          apiPort,
+          authorityPorts,
           asymmetric,
           allProtected,
           rateLimitExempt,
@@ -127,14 +126,14 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
 
     @Override
     public String key() {
-      return "static rules tunnel %s local %s control %d gateway %d cluster %d api %d"
+      return "static rules tunnel %s local %s control %d gateway %d cluster %d api %s"
               .formatted(
                   String.join(",", tunnelDevices),
                   String.join(",", localDevices),
                   controlPort,
                   gatewayPort,
                   clusterPort,
-                  apiPort)
+                  authorityPorts)
           + (asymmetric ? " one-way" : "")
           + (overlay ? " overlay" : "")
           + (translation == null ? "" : " " + translation)

@@ -145,7 +145,7 @@ record PeerIndependentNodePlan(
                 config.controlPort(),
                 config.gatewayPort(),
                 config.clusterPort(),
-                config.apiPort(),
+                config.authorityPorts(),
                 connector && payload.hasStandby(),
                 protectedCidrs,
                 rateLimitExempt),

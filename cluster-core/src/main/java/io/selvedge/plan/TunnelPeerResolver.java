@@ -54,11 +54,8 @@ final class TunnelPeerResolver {
     if (isConnector() || isConnector(node)) {
       return view.grant(node) == null ? null : NodePeerRelationship.CONNECTOR;
     }
-    if (usesOtherCni(self) || usesOtherCni(node)) {
-      return null;
-    }
-
-    for (var name : own.communities()) {
+    boolean hasOtherCni = usesOtherCni(self) || usesOtherCni(node);
+    for (var name : hasOtherCni ? Set.<String>of() : own.communities()) {
       var community = view.communities().get(name);
       if (community != null && view.isMember(self, name) && view.isMember(node, name)) {
         return NodePeerRelationship.of(community);

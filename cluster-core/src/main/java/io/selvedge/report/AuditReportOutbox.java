@@ -50,6 +50,7 @@ public final class AuditReportOutbox {
   private boolean rewrite;
   private long nonce;
   private long dropped;
+  private boolean isAnyDelivered;
 
   /** The write that is needed to bring the outbox file up to date. */
   public sealed interface PendingWrite {}
@@ -69,6 +70,7 @@ public final class AuditReportOutbox {
    * @param oldest the creation time of the oldest unacknowledged report; null if there is none
    * @param acknowledged the last acknowledged sequence number in {@code epoch}
    * @param dropped the number of reports that were replaced by gaps since the process started
+   * @param isAnyDelivered whether a report was acknowledged since the process started
    */
   public record Status(
       int depth,
@@ -76,7 +78,8 @@ public final class AuditReportOutbox {
       @Nullable Instant oldest,
       long epoch,
       long acknowledged,
-      long dropped) {}
+      long dropped,
+      boolean isAnyDelivered) {}
 
   private AuditReportOutbox(RestoredOutboxState replay, long nonce, OutboxSettings settings) {
     this.settings = settings;
@@ -197,6 +200,7 @@ public final class AuditReportOutbox {
         } else if (acked == epoch && upTo >= base) {
           drop(reports, upTo);
           base = upTo + 1;
+          isAnyDelivered = true;
           bytes = cost(reports);
           sendWindow.acknowledged(upTo, millis);
         }
@@ -225,7 +229,8 @@ public final class AuditReportOutbox {
         oldest == null ? null : oldest.timestamped().at(),
         epoch,
         epoch == 0 ? 0 : base - 1,
-        dropped);
+        dropped,
+        isAnyDelivered);
   }
 
   /**

@@ -5,20 +5,26 @@ package io.selvedge.socket;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards the connections to a TCP port to one fixed server, without interpreting them. A
- * connection ends as soon as either side closes it. Thread-safe.
+ * Forwards the connections to a TCP port to the first server that accepts them, without
+ * interpreting them. A connection ends as soon as either side closes it. Thread-safe.
  */
 public final class TcpRelay implements AutoCloseable {
   /** The maximum number of open connections from one IPv4 address or IPv6 /64. */
@@ -31,17 +37,18 @@ public final class TcpRelay implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   private final ServerSocket listener;
-  private final InetSocketAddress server;
+  private final Supplier<List<InetSocketAddress>> servers;
   private final Map<Socket, Cidr> clients = new ConcurrentHashMap<>();
 
-  private TcpRelay(ServerSocket listener, InetSocketAddress server) {
+  private TcpRelay(ServerSocket listener, Supplier<List<InetSocketAddress>> servers) {
     this.listener = listener;
-    this.server = server;
+    this.servers = servers;
   }
 
   /** Starts a relay that listens on a port of all local addresses. */
-  public static TcpRelay open(int port, InetSocketAddress server) throws IOException {
-    var relay = new TcpRelay(new ServerSocket(port), server);
+  public static TcpRelay open(int port, Supplier<List<InetSocketAddress>> servers)
+      throws IOException {
+    var relay = new TcpRelay(new ServerSocket(port), servers);
     Thread.ofVirtual().name("tcp-relay").start(relay::accept);
     return relay;
   }
@@ -72,14 +79,40 @@ public final class TcpRelay implements AutoCloseable {
 
   private void serve(Socket client) {
     try (client;
-        var upstream = new Socket()) {
-      upstream.connect(server, (int) CONNECT_TIMEOUT.toMillis());
+        var upstream = connect()) {
       Thread.ofVirtual().name("tcp-relay-out").start(() -> copy(upstream, client));
       copy(client, upstream);
-    } catch (IOException failed) {
-      LOG.debug("failed to connect to {}: {}", server, failed.getMessage());
+    } catch (IOException | CompletionException failed) {
+      LOG.debug("failed to connect to a server: {}", failed.getMessage());
     } finally {
       clients.remove(client);
+    }
+  }
+
+  /** Connects to all servers at once, so that one that does not answer causes no delay. */
+  private Socket connect() {
+    var first = new CompletableFuture<Socket>();
+    var attempts = new ArrayList<CompletableFuture<?>>();
+    for (var server : servers.get()) {
+      attempts.add(
+          CompletableFuture.runAsync(() -> attempt(server, first), Thread::startVirtualThread));
+    }
+    var _ =
+        CompletableFuture.allOf(attempts.toArray(CompletableFuture<?>[]::new))
+            .whenComplete(
+                (_, _) -> first.completeExceptionally(new ConnectException("none listens")));
+    return first.join();
+  }
+
+  private static void attempt(InetSocketAddress server, CompletableFuture<Socket> first) {
+    try {
+      var socket = new Socket(); // A failed connection attempt closes it.
+      socket.connect(server, (int) CONNECT_TIMEOUT.toMillis());
+      if (!first.complete(socket)) {
+        socket.close();
+      }
+    } catch (IOException failed) {
+      LOG.trace("failed to connect to {}: {}", server, failed.getMessage());
     }
   }
 

@@ -11,7 +11,7 @@ public final class HostSettingsBuilder {
   private static final int GATEWAY_PORT = 7948;
   private static final int CLUSTER_PORT = 2551;
 
-  private int apiPort;
+  private List<Integer> authorityPorts = List.of();
   private boolean ipv6 = true;
   private boolean inCloud;
   private List<IpAddress> nameServers = List.of();
@@ -23,7 +23,7 @@ public final class HostSettingsBuilder {
   }
 
   public HostSettingsBuilder withApiPort(int port) {
-    apiPort = port;
+    authorityPorts = List.of(port);
     return this;
   }
 
@@ -51,7 +51,7 @@ public final class HostSettingsBuilder {
         CONTROL_PORT,
         GATEWAY_PORT,
         CLUSTER_PORT,
-        apiPort,
+        authorityPorts,
         ipv6,
         inCloud,
         nameServers);

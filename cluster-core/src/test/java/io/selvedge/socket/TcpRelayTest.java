@@ -10,6 +10,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -54,7 +55,42 @@ class TcpRelayTest {
     }
   }
 
-  private static TcpRelay relayTo(ServerSocket server) throws IOException {
-    return TcpRelay.open(0, new InetSocketAddress(LOOPBACK, server.getLocalPort()));
+  @Test
+  void reachesTheListeningServerWithoutWaitingForOneThatDoesNotAnswer() throws IOException {
+    var closed = new ServerSocket(0, 0, LOOPBACK);
+    closed.close();
+    // Linux drops connection requests while the backlog is full.
+    try (var unresponsive = new ServerSocket(0, 1, LOOPBACK);
+        var _ = new Socket(LOOPBACK, unresponsive.getLocalPort());
+        var _ = new Socket(LOOPBACK, unresponsive.getLocalPort());
+        var server = new ServerSocket(0, 0, LOOPBACK);
+        var relay = relayTo(unresponsive, closed, server);
+        var client = new Socket(LOOPBACK, relay.port())) {
+      server.setSoTimeout(3_000);
+      client.getOutputStream().write(1);
+      try (var accepted = server.accept()) {
+        accepted.setSoTimeout(3_000);
+        assertThat(accepted.getInputStream().read()).isEqualTo(1);
+      }
+    }
+  }
+
+  @Test
+  void closesTheConnectionIfNoServerListens() throws IOException {
+    var closed = new ServerSocket(0, 0, LOOPBACK);
+    closed.close();
+    try (var relay = relayTo(closed);
+        var client = new Socket(LOOPBACK, relay.port())) {
+      assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  private static TcpRelay relayTo(ServerSocket... servers) throws IOException {
+    return TcpRelay.open(
+        0,
+        () ->
+            Stream.of(servers)
+                .map(each -> new InetSocketAddress(LOOPBACK, each.getLocalPort()))
+                .toList());
   }
 }

@@ -5,9 +5,11 @@ package io.selvedge.actors.authority;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.FabricIntent;
+import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.InvertedIndex;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceRecordSplitter;
@@ -17,7 +19,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +42,9 @@ public final class IntentTranslationCache {
   private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
   private PersistentSortedMap<String, ServiceIntent> parts = PersistentSortedMap.empty();
   private GossipBackboneTunnelSelector backbone = new GossipBackboneTunnelSelector();
+  private PersistentSortedMap<String, NodeIntent> nodes = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, NodeIntent> connectors = PersistentSortedMap.empty();
+  private PersistentSortedMap<String, NodeIntent> authorities = PersistentSortedMap.empty();
   private @Nullable IntentDigest digest;
 
   /**
@@ -109,6 +116,32 @@ public final class IntentTranslationCache {
         new GossipBackboneTunnelSelector(); // An update that fails leaves the selector unusable.
     var peers = selector.update(intent.nodes());
     backbone = selector;
-    return peers;
+    return withAuthorities(peers, intent);
+  }
+
+  /**
+   * Adds the enrolled authority nodes that are not connectors to the peers of each other and of the
+   * connectors. Their cluster then needs no connector, and edges find them in a connector's grant.
+   */
+  private PersistentSortedMap<String, SortedSet<String>> withAuthorities(
+      PersistentSortedMap<String, SortedSet<String>> peers, IntentSnapshot intent) {
+    for (var name : intent.nodes().changedKeys(nodes)) {
+      var node = intent.nodes().get(name);
+      boolean isConnector = node != null && node.roles().contains(NodeRole.CONNECTOR);
+      connectors = connectors.with(name, isConnector ? node : null);
+      authorities =
+          authorities.with(
+              name,
+              node != null && !isConnector && node.roles().contains(NodeRole.CLOUD) ? node : null);
+    }
+    nodes = intent.nodes();
+    var enrolled = authorities.keySet().stream().filter(intent.keys()::containsKey).toList();
+    var all = peers;
+    for (var name : Stream.concat(enrolled.stream(), connectors.keySet().stream()).toList()) {
+      var others = new TreeSet<>(enrolled);
+      others.remove(name);
+      all = all.with(name, others.isEmpty() ? null : others);
+    }
+    return all;
   }
 }

@@ -90,8 +90,8 @@ public record ServiceProxyNodeConfig(
         ports.add(HostNetworkSettings.OVERLAY_PORT);
         ownCluster.addAll(fixed.protectedCidrs());
       }
-      ports.addAll(
-          List.of(fixed.controlPort(), fixed.gatewayPort(), fixed.clusterPort(), fixed.apiPort()));
+      ports.addAll(List.of(fixed.controlPort(), fixed.gatewayPort(), fixed.clusterPort()));
+      ports.addAll(fixed.authorityPorts());
     }
     return new ServiceProxyNodeConfig(
         ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports, ownCluster);

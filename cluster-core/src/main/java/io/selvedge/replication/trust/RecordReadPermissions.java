@@ -7,6 +7,7 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ReplicationScope;
 import java.util.Collections;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes
@@ -50,7 +51,8 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
               || own.backbone().contains(other)
               || sharesSiteOrCommunity(own, other, view)
               || isConnector(other, view)
-              || isSeparateAuthority(other, view);
+              || isSeparateAuthority(other, view)
+              || listedAuthorities(view).anyMatch(other::equals);
     };
   }
 
@@ -84,6 +86,16 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
         && hasAuthority(node, view)
         && settings.connectors().keySet().stream()
             .noneMatch(connector -> hasAuthority(connector, view));
+  }
+
+  /**
+   * Returns the authority nodes that the connectors' grants list, even if they were added later.
+   */
+  static Stream<RecordSubjectId> listedAuthorities(TrustedFabricView view) {
+    return Stream.ofNullable(view.fabricSettings())
+        .flatMap(settings -> settings.connectors().keySet().stream())
+        .flatMap(connector -> Stream.ofNullable(view.nodeGrant(connector)))
+        .flatMap(grant -> grant.backbone().stream());
   }
 
   private static boolean hasAuthority(RecordSubjectId node, TrustedFabricView view) {

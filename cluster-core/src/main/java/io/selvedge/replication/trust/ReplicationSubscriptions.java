@@ -48,6 +48,7 @@ public record ReplicationSubscriptions(boolean all, SortedSet<ReplicationScope> 
       var rules = view.clusterSetRules();
       scopes.addAll(rules.subscriptions(scope -> rules.edgeMayRead(own, scope)));
       nodes.addAll(own.backbone());
+      RecordReadPermissions.listedAuthorities(view).forEach(nodes::add);
       view.grants()
           .forEach((candidate, other) -> {
             if (other.payload().site().equals(own.site())

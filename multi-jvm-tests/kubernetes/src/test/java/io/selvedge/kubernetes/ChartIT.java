@@ -229,9 +229,11 @@ class ChartIT {
       var access = new KubeApiConnectionConfig(cluster.kubeconfigOf("selvedge", "cloud"));
       try (var client = new KubeApiClient(access)) {
         var config = host.resolve("node.conf");
-        assertThat(new FirstConnectorSetup(client, "cloud1", config, host).advance())
-            .contains("only cloud2 enrolls");
-        var setup = new FirstConnectorSetup(client, "cloud2", config, host);
+        assertThat(
+                new FirstConnectorSetup(client, "cloud1", config, host, host.resolve("token"))
+                    .advance())
+            .contains("the active authority to admit this node: it has not started");
+        var setup = new FirstConnectorSetup(client, "cloud2", config, host, host.resolve("token"));
         for (var node : List.of("cloud2", "cloud1")) {
           var fix = String.valueOf(setup.advance());
           assertThat(fix).contains("kubectl label", node);

@@ -47,7 +47,7 @@ final class FakeNodes implements Operator.OperatorHostNode {
   private volatile Consumer<RolloutReport> rollouts = _ -> {};
   private volatile @Nullable Intent wanted;
   private volatile @Nullable String trouble;
-  private volatile JoinConfig.@Nullable PrivateEndpoint forConnectors;
+  private volatile @Nullable String forConnectors;
 
   FakeNodes(KubernetesClient admin) {
     this.admin = admin;
@@ -63,7 +63,7 @@ final class FakeNodes implements Operator.OperatorHostNode {
 
   /** Makes the operator deploy the connectors, as with a separate authority. */
   void separateAuthority() {
-    forConnectors = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
+    forConnectors = "private";
   }
 
   void onIntent(IntentSourceReadResult declared) {

@@ -92,7 +92,7 @@ class SeparateAuthorityIT {
             table ip private {
               chain input {
                 type filter hook input priority 0;
-                tcp dport 7949 ip saddr != 10.99.1.2 drop
+                tcp dport 7949 ip daddr 10.99.1.3 ip saddr != 10.99.1.2 drop
               }
             }
             """);

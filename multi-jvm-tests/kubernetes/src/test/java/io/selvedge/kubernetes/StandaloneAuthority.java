@@ -5,6 +5,7 @@ package io.selvedge.kubernetes;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.persistence.JournalSettings;
+import io.selvedge.authority.recovery.DatabaseMigration;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BinaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the production authority of a cloud node in the test JVM, with token enrollment enabled.
@@ -54,7 +56,17 @@ final class StandaloneAuthority implements AutoCloseable {
 
   /** Enrolls {@code node0} from the manifests into an empty directory and starts its authority. */
   StandaloneAuthority(Path directory, String manifests, Path kubeconfig) throws IOException {
+    this(directory, manifests, kubeconfig, null);
+  }
+
+  /** Moves the journal to the database of the given mounted Secret first, unless that is null. */
+  StandaloneAuthority(Path directory, String manifests, Path kubeconfig, @Nullable Path database)
+      throws IOException {
     var state = enroll(directory, manifests);
+    var failure = new DatabaseMigration(state.path(), "beijing", "node0").run(database);
+    if (failure != null) {
+      throw new IOException(failure);
+    }
     int port = ControlPlane.freePort();
     var settings =
         NodeSettings.load(
@@ -112,8 +124,7 @@ final class StandaloneAuthority implements AutoCloseable {
     invitationIssuer =
         new InvitationIssuer(
             new NodeEnrollmentAdmin(state, state.path(), grantIssuer),
-            List.of("127.0.0.1:" + port),
-            identity.grant().ikeKey());
+            List.of("127.0.0.1:" + port));
   }
 
   private static AuthorityDirectory enroll(Path directory, String manifests) throws IOException {

@@ -103,11 +103,12 @@ class TokenEnrollmentIT {
   @Test
   void rejectsInvalidTokensWithReason() throws Exception {
     var good = tokenOf("node2");
+    kubectl("create", "serviceaccount", "other");
     assertRejected(
         token("agent", "selvedge.io/shanghai", "Node", "node2"),
         "is invalid for the target audiences");
     assertRejected(
-        token("cloud", AUDIENCE, "Node", "node2"),
+        token("other", AUDIENCE, "Node", "node2"),
         "use a token of the service account selvedge:agent");
     assertRejected(
         tokenOf("node0"), "node0 cannot join with a token because it is neither an edge");
@@ -216,6 +217,14 @@ class TokenEnrollmentIT {
         .approve("node5", PrivilegeLevel.RELAY);
     awaitDeclared("node5", true);
     assertThat(join(tokenOf("node5"), "approved").roles()).contains(NodeRole.RELAY);
+  }
+
+  @Test
+  void admitsNoFurtherAuthorityWhileTheJournalIsEmbedded() throws IOException {
+    var token = token("cloud", AUDIENCE, "Node", "node0");
+    assertThatThrownBy(() -> join(token, "second-authority"))
+        .isNotInstanceOf(JoinRejectedException.class) // The pod waits for the migration.
+        .hasMessageContainingAll("embedded database", "cluster.databaseSecret");
   }
 
   private static void awaitText(Callable<String> source, String text) {

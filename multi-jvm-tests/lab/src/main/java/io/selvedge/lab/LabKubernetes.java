@@ -12,7 +12,6 @@ import io.selvedge.lab.kubernetes.ControlPlaneCommands;
 import io.selvedge.lab.kubernetes.ControlPlaneFiles;
 import io.selvedge.lab.kubernetes.KubernetesBinaries;
 import io.selvedge.model.Cidr;
-import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -161,10 +160,9 @@ final class LabKubernetes {
             new AuthorityDirectory(paths.authority(authority)),
             paths.intent(),
             new OfflineNodeGrantIssuer(paths.journal(authority), new TreeSet<>()));
-    var key = NodeIdentity.load(paths.enrollment(authority)).grant().ikeKey();
     for (var connector : connectors) {
       var _ = enrollment.revoke(connector);
-      new InvitationIssuer(enrollment, List.of(), key).readmit(connector, Instant.now());
+      new InvitationIssuer(enrollment, List.of()).readmit(connector, Instant.now());
     }
   }
 

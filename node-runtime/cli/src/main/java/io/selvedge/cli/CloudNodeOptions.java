@@ -10,7 +10,6 @@ import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OnlineNodeGrantWaiter;
 import io.selvedge.join.ClusterSetToken;
-import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -82,17 +81,18 @@ final class CloudNodeOptions {
       NodeSettings node, NodeEnrollmentAdmin enrollment, List<String> hosts, String invitee)
       throws IOException {
     var reachable =
-        hosts.isEmpty() ? InvitationIssuer.hosts(node.name(), enrollment.effectiveIntent()) : hosts;
+        hosts.isEmpty()
+            ? InvitationIssuer.hosts(
+                node.name(), enrollment.effectiveIntent(), enrollment.authority())
+            : hosts;
     if (reachable.isEmpty()) {
       throw CommandException.usage(
           ("node %s has no public address in the manifests; use --address to specify where %s can"
                   + " reach it")
               .formatted(node.name(), invitee));
     }
-    int port = NodeSettings.port(node.all(), "authority.tokens.port");
+    int port = node.joinPort();
     return new InvitationIssuer(
-        enrollment,
-        reachable.stream().map(host -> ClusterSetToken.address(host, port)).toList(),
-        NodeIdentity.load(node.enrollment()).grant().ikeKey());
+        enrollment, reachable.stream().map(host -> ClusterSetToken.address(host, port)).toList());
   }
 }

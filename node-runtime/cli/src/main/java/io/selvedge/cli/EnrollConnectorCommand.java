@@ -52,7 +52,11 @@ final class EnrollConnectorCommand extends CliCommand {
     try (var cluster = new KubeApiClient(new KubeApiConnectionConfig(null))) {
       var first =
           new FirstConnectorSetup(
-              cluster, node, NodeSettings.DEFAULT_FILE, Path.of("/var/lib/selvedge"));
+              cluster,
+              node,
+              NodeSettings.DEFAULT_FILE,
+              Path.of("/var/lib/selvedge"),
+              Path.of("/var/run/secrets/selvedge/token"));
       var lastPrinted = "";
       for (var pending = first.advance(); pending != null; pending = first.advance()) {
         if (!pending.equals(lastPrinted)) {

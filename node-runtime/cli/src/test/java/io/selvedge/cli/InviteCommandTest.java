@@ -15,8 +15,6 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.JoinHttpsServer;
 import io.selvedge.enrollment.ServiceAccountJoinValidator;
 import io.selvedge.join.NodeInvitation;
-import io.selvedge.membership.TlsContexts;
-import io.selvedge.membership.TlsStores;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.testing.JsonSchemas;
@@ -86,7 +84,6 @@ class InviteCommandTest {
         Objects.requireNonNull(
             JoinHttpsServer.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                TlsContexts.of(TlsStores.in(temp.resolve("cloud1"))),
                 CloudNodeOptions.enrollment(LocalAuthorityPaths.of(temp.resolve("node.conf"))),
                 ServiceAccountJoinValidator.NONE,
                 InstantSource.system()));

@@ -97,13 +97,15 @@ record ClusterObjectUpdateLoop(
   private JoinServerInfo server(Intent intent) throws IOException {
     var own = host.identity().grant();
     var addresses =
-        InvitationIssuer.hosts(own.name(), intent).stream().map(each -> each + ":" + port).toList();
+        InvitationIssuer.hosts(own.name(), intent, enrollment.authority()).stream()
+            .map(each -> each + ":" + port)
+            .toList();
     if (addresses.isEmpty()) {
       throw new IOException(
           "node %s has no public address; run 'selvedge cluster invite NAME --address HOST'"
               .formatted(own.name()));
     }
-    return new InvitationIssuer(enrollment, addresses, own.ikeKey()).endpoint();
+    return new InvitationIssuer(enrollment, addresses).endpoint();
   }
 
   /**

@@ -89,7 +89,11 @@ record OperatorCloudNodeAccess(
   public JoinConfig joinConfig(List<String> edges) throws IOException {
     var own = host.identity();
     var audience = ServiceAccountJoinSettings.audience(own.subject().cluster());
-    var hosts = InvitationIssuer.hosts(own.grant().name(), Objects.requireNonNull(intent()));
+    var hosts =
+        tokens == null
+            ? List.<String>of()
+            : InvitationIssuer.hosts(
+                own.grant().name(), Objects.requireNonNull(intent()), tokens.authority());
     if (tokens == null || hosts.isEmpty()) {
       return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
     }
@@ -97,8 +101,7 @@ record OperatorCloudNodeAccess(
     var issuer =
         new InvitationIssuer(
             TokenJoinServer.enrollment(tokens, host),
-            hosts.stream().map(each -> each + ":" + port).toList(),
-            own.grant().ikeKey());
+            hosts.stream().map(each -> each + ":" + port).toList());
     var invitations = new TreeMap<String, String>();
     issuer
         .ensureInvited(edges, Instant.now())
@@ -113,7 +116,7 @@ record OperatorCloudNodeAccess(
         privateEndpoint(issuer, tokens));
   }
 
-  private static JoinConfig.@Nullable PrivateEndpoint privateEndpoint(
+  private static @Nullable String privateEndpoint(
       InvitationIssuer issuer, ServiceAccountJoinSettings tokens) throws IOException {
     var address = tokens.privateAddress();
     if (address == null) {
@@ -121,10 +124,8 @@ record OperatorCloudNodeAccess(
     }
     var direct =
         new InvitationIssuer(
-            issuer.enrollment(),
-            List.of(InvitationIssuer.host(address) + ":" + tokens.port()),
-            issuer.serverKey());
-    return new JoinConfig.PrivateEndpoint(address.toString(), direct.endpoint().text());
+            issuer.enrollment(), List.of(InvitationIssuer.host(address) + ":" + tokens.port()));
+    return direct.endpoint().text();
   }
 
   @Override

@@ -10,8 +10,6 @@ import io.selvedge.enrollment.PendingInvitationCache;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.enrollment.ServiceAccountJoinValidator;
 import io.selvedge.kube.token.TokenReviews;
-import io.selvedge.membership.TlsContexts;
-import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
 import io.selvedge.node.EmbeddedAuthority;
@@ -83,11 +81,7 @@ record TokenJoinServer(
   private @Nullable JoinHttpsServer listen(ServiceAccountJoinValidator admission)
       throws IOException {
     return JoinHttpsServer.open(
-        new InetSocketAddress(port(node)),
-        TlsContexts.of(TlsStores.in(node.enrollment())),
-        enrollment,
-        admission,
-        InstantSource.system());
+        new InetSocketAddress(port(node)), enrollment, admission, InstantSource.system());
   }
 
   static int port(NodeSettings node) {

@@ -18,6 +18,7 @@ import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.intent.manifest.HostnameResolver;
 import io.selvedge.join.EnrollmentDirectoryBuilder;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Digests;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.NodeGrant;
@@ -32,6 +33,7 @@ import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -283,6 +285,15 @@ public record AuthorityDirectory(Path path) {
   /** Returns the authority's private key in PEM format. Every cloud node needs a copy. */
   String keyPem() throws IOException {
     return secret(AuthorityDirectories.KEY_FILE);
+  }
+
+  /**
+   * Returns the TLS key of the join server. It is derived from the authority's key, so that it is
+   * the same on all authority nodes, and is replaced together with that key.
+   */
+  IkeKeys joinServerKey() throws IOException {
+    var mac = Digests.hmacSha256(keyPem().strip().getBytes(StandardCharsets.UTF_8));
+    return IkeKeys.derive(mac.doFinal("join server".getBytes(StandardCharsets.UTF_8)));
   }
 
   public RecordSigner signer() throws IOException {

@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id identifies the token, regardless of how it is encoded
  * @param nodeUid the UID of the Node that the token is bound to, or that its pod runs on
+ * @param isAuthority whether the token belongs to the authority's pod, on a Node that the Fabric
+ *     lists as an authority node
  */
-public record BoundServiceAccountToken(String id, Instant issued, String node, String nodeUid) {
+public record BoundServiceAccountToken(
+    String id, Instant issued, String node, String nodeUid, boolean isAuthority) {
   /** Verifies tokens with Kubernetes. Implementations must be thread-safe. */
   @FunctionalInterface
   public interface TokenReviewer {
@@ -29,8 +32,9 @@ public record BoundServiceAccountToken(String id, Instant issued, String node, S
   @FunctionalInterface
   public interface NodeLookup {
     /**
-     * Returns the UID of a Node, or null if the Node does not exist. May block for several seconds.
+     * Returns the UID of a token's Node, or null if the Node does not exist. May block for several
+     * seconds.
      */
-    @Nullable String uidOf(String node) throws IOException;
+    @Nullable String uidOf(BoundServiceAccountToken token) throws IOException;
   }
 }

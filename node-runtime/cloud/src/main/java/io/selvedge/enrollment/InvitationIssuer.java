@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.authority.files.AuthorityFiles;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Digests;
-import io.selvedge.model.IkeKey;
 import io.selvedge.model.Intent;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodeRole;
@@ -25,10 +25,8 @@ import java.util.Set;
  * Creates invitations for nodes that the manifests declare.
  *
  * @param joinAddresses the addresses of the join listener, as {@code host:port}
- * @param serverKey the public key with which the join listener authenticates itself
  */
-public record InvitationIssuer(
-    NodeEnrollmentAdmin enrollment, List<String> joinAddresses, IkeKey serverKey) {
+public record InvitationIssuer(NodeEnrollmentAdmin enrollment, List<String> joinAddresses) {
   private static final int SECRET_BYTES = 16;
   private static final int MAX_RELAY_ADDRESSES = 8;
 
@@ -153,7 +151,7 @@ public record InvitationIssuer(
     return new JoinServerInfo(
         authority.fabric(),
         joinAddresses,
-        NodeInvitation.fingerprint(serverKey),
+        NodeInvitation.fingerprint(authority.joinServerKey().ikeKey()),
         authority.root(),
         authority.signer().key(),
         authority.caFingerprint());
@@ -161,13 +159,13 @@ public record InvitationIssuer(
 
   /**
    * Returns the public addresses at which hosts reach the join port of an authority node. If no
-   * connector runs the authority, these are the connectors' addresses, because the connectors
-   * forward the port.
+   * connector runs the authority, or another node may take it over, these are the connectors'
+   * addresses, because the connectors forward the port.
    */
-  public static List<String> hosts(String node, Intent intent) {
+  public static List<String> hosts(String node, Intent intent, AuthorityDirectory authority) {
     var connectors = intent.fabric().connectors();
-    if (!connectors.isEmpty()
-        && connectors.keySet().stream()
+    if (AuthorityFiles.isShared(authority.path())
+        || connectors.keySet().stream()
             .map(name -> intent.nodes().get(name))
             .allMatch(each -> each != null && each.roles().contains(NodeRole.AGENT))) {
       return connectors.values().stream()

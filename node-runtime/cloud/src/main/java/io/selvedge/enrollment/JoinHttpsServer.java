@@ -12,14 +12,18 @@ import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.membership.TlsContexts;
+import io.selvedge.model.IpAddress;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.TlsIdentity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,17 +68,15 @@ public final class JoinHttpsServer implements AutoCloseable {
   /**
    * Starts the server. Returns null if another process holds the lock of {@link
    * InvitationStore#isServed}.
-   *
-   * @param tls the TLS context, whose certificate must have the key that invitations pin
    */
   public static @Nullable JoinHttpsServer open(
       InetSocketAddress address,
-      SSLContext tls,
       NodeEnrollmentAdmin enrollment,
       ServiceAccountJoinValidator tokens,
       InstantSource clock)
       throws IOException {
     JdkHttpServerLimits.apply();
+    var tls = TlsContexts.of(identity(enrollment.authority(), clock.instant()));
     var lock = enrollment.authority().invitations().tryLock();
     if (lock == null) {
       return null;
@@ -100,6 +102,18 @@ public final class JoinHttpsServer implements AutoCloseable {
               .formatted(address.getPort(), bindFailure.getMessage()),
           bindFailure);
     }
+  }
+
+  /** Clients check only the key. The certificate names no node, so no node accepts it. */
+  private static TlsIdentity identity(AuthorityDirectory authority, Instant now)
+      throws IOException {
+    var keys = authority.joinServerKey();
+    var issuer = authority.issuer();
+    var subject =
+        new CertificateAuthority.CertificateSubject(
+            authority.fabric(), "join", IpAddress.parse("0.0.0.0"));
+    var certificate = issuer.issue(subject, keys.ikeKey(), now, new SecureRandom());
+    return new TlsIdentity(keys.privateKey(), certificate, issuer.certificate());
   }
 
   public int port() {

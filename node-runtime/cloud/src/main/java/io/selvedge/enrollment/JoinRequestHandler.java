@@ -57,7 +57,7 @@ public final class JoinRequestHandler {
     enrollment.requireApprovedRole(intent, request.node());
     var keys = keys(request);
     enrollment.awaitPendingRevocation(request.node());
-    return grant(request, keys);
+    return grant(request, keys, /* isAuthority= */ false);
   }
 
   /**
@@ -71,7 +71,7 @@ public final class JoinRequestHandler {
     if (previousKey != null) {
       enrollment.awaitRevoked(request.node(), previousKey);
     }
-    return grant(request, keys);
+    return grant(request, keys, token.isAuthority());
   }
 
   /**
@@ -127,16 +127,23 @@ public final class JoinRequestHandler {
     }
   }
 
-  private JoinResponse grant(JoinRequest request, NodeKeys keys) throws IOException {
+  private JoinResponse grant(JoinRequest request, NodeKeys keys, boolean isAuthority)
+      throws IOException {
     register(request, keys);
     var names = new TreeMap<RecordPublicKey, String>();
     names.put(keys.recordKey(), request.node());
     var enrolled = enrollment.awaitGrants(names);
     var authority = enrollment.authority();
+    var grant = enrolled.grants().getFirst();
+    if (isAuthority && !grant.hasAuthority()) {
+      throw new IOException(
+          "the new role of %s is not published yet; try again".formatted(grant.name()));
+    }
     return new JoinResponse(
-        authority.certificate(enrolled.grants().getFirst()),
+        authority.certificate(grant),
         authority.issuer().certificate(),
-        OfflineAuthorityRunner.recordsFor(request.node(), enrolled.published()));
+        OfflineAuthorityRunner.recordsFor(request.node(), enrolled.published()),
+        isAuthority ? authority.keyPem() : "");
   }
 
   /**

@@ -48,7 +48,7 @@ public record ServiceAccountJoinSettings(
     return new ServiceAccountJoinSettings(
         AuthorityDirectory.of(directories),
         directories.cluster().access(),
-        NodeSettings.port(config, "authority.tokens.port"),
+        node.joinPort(),
         account,
         privateAddress == null ? null : IpAddress.of(privateAddress));
   }

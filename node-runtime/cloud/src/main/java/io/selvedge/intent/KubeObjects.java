@@ -70,6 +70,16 @@ public final class KubeObjects {
     return condition(object, conditionType).path("status").asText().equals("True");
   }
 
+  /** Returns the names of the Nodes on which the chart runs a Fabric's authority, first to last. */
+  public static List<String> authorityNodes(JsonNode fabric) {
+    var first = annotation(fabric, "selvedge.io/authority-node");
+    var all =
+        (first.isEmpty() ? fabric.at("/spec/connectors/0/node").asText() : first)
+            + ","
+            + annotation(fabric, "selvedge.io/more-authority-nodes");
+    return List.of(all.split(",", 0));
+  }
+
   /** Returns the items of an array of strings. */
   public static List<String> texts(JsonNode array) {
     return array.valueStream().map(JsonNode::asText).toList();

@@ -40,6 +40,6 @@ class JoinTokenHistoryTest {
   }
 
   private static BoundServiceAccountToken token(int number) {
-    return new BoundServiceAccountToken("JTI=" + number, Instant.EPOCH, "edge1", "uid");
+    return new BoundServiceAccountToken("JTI=" + number, Instant.EPOCH, "edge1", "uid", false);
   }
 }

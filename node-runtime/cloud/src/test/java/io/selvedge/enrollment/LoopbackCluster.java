@@ -8,8 +8,6 @@ import io.selvedge.authority.clusterset.ClusterSetIntentAssembler;
 import io.selvedge.authority.clusterset.ClusterSetState;
 import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
-import io.selvedge.membership.TlsContexts;
-import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.MemberClusterProfile;
@@ -17,7 +15,6 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
-import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
@@ -82,16 +79,10 @@ public final class LoopbackCluster implements AutoCloseable {
         Objects.requireNonNull(
             JoinHttpsServer.open(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                TlsContexts.of(TlsStores.in(node)),
                 enrollment,
                 ServiceAccountJoinValidator.NONE,
                 clock));
-    server =
-        new InvitationIssuer(
-                enrollment,
-                List.of("127.0.0.1:" + listener.port()),
-                NodeIdentity.load(node).grant().ikeKey())
-            .endpoint();
+    server = new InvitationIssuer(enrollment, List.of("127.0.0.1:" + listener.port())).endpoint();
   }
 
   static Enrolled enroll(Path directory, String name, String podCidr) throws IOException {

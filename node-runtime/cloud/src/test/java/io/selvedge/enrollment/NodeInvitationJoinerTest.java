@@ -5,6 +5,8 @@ package io.selvedge.enrollment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import io.selvedge.actors.persistence.JournalSettings;
 import io.selvedge.actors.publication.OfflineRevocationSigner;
 import io.selvedge.authority.DirectoryCopier;
@@ -103,7 +105,7 @@ class NodeInvitationJoinerTest {
               }
               return offline(authority).await(directories, decided);
             });
-    listener = listen("cloud1");
+    listener = listen();
   }
 
   private static NodeGrantWaiter offline(AuthorityDirectory authority) {
@@ -175,11 +177,7 @@ class NodeInvitationJoinerTest {
   @Test
   void keyReplacementCancelsUnusedInvitationsAndClusterTokens() throws Exception {
     var manual = invite("edge2");
-    var issuer =
-        new InvitationIssuer(
-            enrollment,
-            manual.addresses(),
-            NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+    var issuer = new InvitationIssuer(enrollment, manual.addresses());
     var authority = enrollment.authority();
     var tokens = new ClusterSetTokenManager(authority);
     var stolen = tokens.invite("wuhan", issuer.endpoint(), null, Instant.now());
@@ -196,11 +194,7 @@ class NodeInvitationJoinerTest {
   @Test
   void renewsInvitationsOfPendingNodesButNotRevokedNodes() throws Exception {
     var manual = invite("edge2");
-    var issuer =
-        new InvitationIssuer(
-            enrollment,
-            manual.addresses(),
-            NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+    var issuer = new InvitationIssuer(enrollment, manual.addresses());
     var edges = List.of("edge1", "edge2", "edge4");
     var first = issuer.ensureInvited(edges, Instant.now());
     assertThat(first).map(NodeInvitation::node).containsExactly("edge1");
@@ -223,11 +217,7 @@ class NodeInvitationJoinerTest {
   void invitesWipedNodeAfterReinstallUnlessItConnectedOrWasRevoked() throws Exception {
     var edges = List.of("edge1", "edge2", "edge3", "edge4");
     var authority = enrollment.authority();
-    var issuer =
-        new InvitationIssuer(
-            enrollment,
-            List.copyOf(invite("edge3").addresses()),
-            NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+    var issuer = new InvitationIssuer(enrollment, List.copyOf(invite("edge3").addresses()));
     var recovery = new ReinstalledNodeReadmission(authority);
     var start = Instant.now();
     recovery.update("first", Map.of(), Set.of(), Set.of(), start);
@@ -371,12 +361,18 @@ class NodeInvitationJoinerTest {
   @Test
   void doesNotSendSecretToAnotherFabricNode() throws IOException {
     var invitation = invite("edge1");
-    listener.close();
-    listener = listen("edge4");
-
-    assertThatThrownBy(() -> join(at(invitation, listener.port()), "edge1"))
-        .isInstanceOf(ConnectException.class)
-        .hasMessageContaining("the server's public key does not match");
+    var impostor =
+        HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    impostor.setHttpsConfigurator(
+        new HttpsConfigurator(TlsContexts.of(TlsStores.in(temp.resolve("edge4")))));
+    impostor.start();
+    try {
+      assertThatThrownBy(() -> join(at(invitation, impostor.getAddress().getPort()), "edge1"))
+          .isInstanceOf(ConnectException.class)
+          .hasMessageContaining("the server's public key does not match");
+    } finally {
+      impostor.stop(0);
+    }
 
     assertThat(invitationState("edge1").usedBy()).isNull();
     assertThat(temp.resolve("edge1")).doesNotExist();
@@ -389,7 +385,7 @@ class NodeInvitationJoinerTest {
     assertThatThrownBy(() -> join(invitation, "edge1")).hasMessageContaining("try again");
     var key = Objects.requireNonNull(invitationState("edge1").usedBy());
     listener.close();
-    listener = listen("cloud1");
+    listener = listen();
 
     join(at(invitation, listener.port()), "edge1");
 
@@ -499,27 +495,23 @@ class NodeInvitationJoinerTest {
 
   @Test
   void allowsOnlyOneListenerAtATime() throws IOException {
-    assertThat(open("cloud1")).isNull();
+    assertThat(open()).isNull();
   }
 
-  private JoinHttpsServer listen(String node) throws IOException {
-    return Objects.requireNonNull(open(node));
+  private JoinHttpsServer listen() throws IOException {
+    return Objects.requireNonNull(open());
   }
 
-  private @Nullable JoinHttpsServer open(String node) throws IOException {
+  private @Nullable JoinHttpsServer open() throws IOException {
     return JoinHttpsServer.open(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-        TlsContexts.of(TlsStores.in(temp.resolve(node))),
         enrollment,
         ServiceAccountJoinValidator.NONE,
         now::get);
   }
 
   private InvitationIssuer issuer() throws IOException {
-    return new InvitationIssuer(
-        enrollment,
-        List.of("127.0.0.1:" + listener.port()),
-        NodeIdentity.load(temp.resolve("cloud1")).grant().ikeKey());
+    return new InvitationIssuer(enrollment, List.of("127.0.0.1:" + listener.port()));
   }
 
   /** Creates an invitation and parses it from its token, as the invited host does. */

@@ -34,7 +34,7 @@ class ServiceAccountJoinValidatorTest {
     var intent = ((IntentLoadResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
     var admission =
         new ServiceAccountJoinValidator(
-            uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
+            uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid, false),
             _ -> "present",
             () -> intent);
     assertThat(admission.verify(request("present"), enrollment()).node()).isEqualTo("node1");
@@ -97,7 +97,7 @@ class ServiceAccountJoinValidatorTest {
             .formatted(moreConnectors, labels));
     var intent = ((IntentLoadResult.Loaded) new ManifestDirectoryReader(directory).read()).intent();
     return new ServiceAccountJoinValidator(
-        uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid),
+        uid -> new BoundServiceAccountToken("id", Instant.EPOCH, "node1", uid, false),
         _ -> "present",
         () -> intent);
   }

@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.List;
 
 /**
  * A node's enrollment directory while it is being created. The keys are written to disk before
@@ -50,6 +51,14 @@ public record EnrollmentDirectoryBuilder(SecretDirectory files, RecordKeyPair re
         files,
         RecordKeyPair.fromPem(files.text(RECORD_KEY, "")),
         IkeKeys.fromPem(files.text(IKE_KEY, "")));
+  }
+
+  /** Replaces the keys with those of an existing enrollment directory. */
+  EnrollmentDirectoryBuilder withKeysOf(Path enrollment) throws IOException {
+    for (var key : List.of(RECORD_KEY, IKE_KEY)) {
+      files.put(key, SecretFile.text(enrollment.resolve(key)));
+    }
+    return prepare(files.target(), new SecureRandom());
   }
 
   /** Discards the keys, so that the next call of {@link #prepare} generates new keys. */

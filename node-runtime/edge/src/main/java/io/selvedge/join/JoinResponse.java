@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
@@ -14,6 +15,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
@@ -24,9 +26,13 @@ import java.util.List;
  *
  * @param certificate the certificate for the node's IKE key
  * @param authority the certificate of the fabric's CA
+ * @param authorityKey the authority's private key in PEM format; empty except for authority nodes
  */
 public record JoinResponse(
-    X509Certificate certificate, X509Certificate authority, List<SignedRecord> records) {
+    X509Certificate certificate,
+    X509Certificate authority,
+    List<SignedRecord> records,
+    String authorityKey) {
   /**
    * The maximum size of a response in bytes, which is enough for hundreds of cloud nodes and
    * connectors.
@@ -44,7 +50,10 @@ public record JoinResponse(
       return new JoinResponse(
           Certificates.of(fields.bytes("certificate")),
           Certificates.of(fields.bytes("authority")),
-          RecordBundleFile.records("the join response", fields.bytes("records")));
+          RecordBundleFile.records("the join response", fields.bytes("records")),
+          fields.has("key")
+              ? new String(fields.bytes("key").toArray(), StandardCharsets.UTF_8)
+              : "");
     } catch (IllegalArgumentException invalid) {
       throw new IOException(
           ("cannot parse the join response (%s): check that the cloud node"
@@ -55,11 +64,17 @@ public record JoinResponse(
   }
 
   public String text() {
-    return NameValueLines.empty()
+    var fields = NameValueLines.empty();
+    return (authorityKey.isEmpty() ? fields : fields.with("key", Bytes.utf8(authorityKey)))
         .with("certificate", Certificates.der(certificate))
         .with("authority", Certificates.der(authority))
         .with("records", RecordBundleFile.content(records))
         .text();
+  }
+
+  @Override
+  public String toString() {
+    return "JoinResponse";
   }
 
   /**

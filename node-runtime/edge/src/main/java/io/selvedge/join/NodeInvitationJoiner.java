@@ -6,6 +6,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.disk.SecretDirectory;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.Payload.NodeGrant;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.replication.record.Sha256;
 import java.io.IOException;
@@ -52,6 +53,9 @@ public record NodeInvitationJoiner(NodeInvitation invitation, Path directory, In
       answer.requireValidAt(clock.instant());
       var grant = answer.verify(invitation, node.record().recordKey(), node.ike().ikeKey());
       node.fill(answer.certificate(), answer.authority(), invitation.root(), answer.records());
+      if (!answer.authorityKey().isEmpty()) {
+        node.files().put(NodeIdentity.AUTHORITY_KEY, answer.authorityKey());
+      }
       node.files().finish();
       confirm(client, request);
       return grant;

@@ -31,16 +31,30 @@ public record ServiceAccountJoinProcedure(JoinServerInfo endpoint, Path tokenFil
 
   /** Joins the fabric if necessary, and returns the node's grant. */
   public NodeGrant join() throws IOException {
+    return join(/* always= */ false);
+  }
+
+  /**
+   * Joins even if the host is enrolled, in which case it keeps its keys. With the token of the
+   * authority's pod, the enrollment directory then contains {@link NodeIdentity#AUTHORITY_KEY}.
+   */
+  public NodeGrant rejoin() throws IOException {
+    return join(/* always= */ true);
+  }
+
+  private NodeGrant join(boolean always) throws IOException {
     activateNext();
     var token = BoundedFileReader.text(tokenFile, JoinRequest.SIZE_MAX).strip();
     var uid = claim(token, "uid");
     var name = claim(token, "name");
-    if (Files.notExists(directory) || isForDeletedNode(name, uid)) {
+    boolean needsKeys = Files.notExists(directory) || isForDeletedNode(name, uid);
+    if (needsKeys || always) {
       var secret = Bytes.utf8(token);
       var joining =
           new NodeInvitationJoiner(
               endpoint.invitationFor(name, Instant.MAX, secret), sibling("next"));
-      joining.join(JoinClient.BY_TOKEN, joining.prepare(UID_FILE, uid));
+      var node = joining.prepare(UID_FILE, uid);
+      joining.join(JoinClient.BY_TOKEN, needsKeys ? node : node.withKeysOf(directory));
       activateNext();
     }
     return NodeIdentity.load(directory).grant();

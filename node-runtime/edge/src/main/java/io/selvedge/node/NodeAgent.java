@@ -50,8 +50,8 @@ import io.selvedge.node.status.QueueStats;
 import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.socket.LineProtocolServer;
-import io.selvedge.socket.TcpRelay;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
@@ -62,7 +62,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A running node: the node agent's actors, the drivers and the status socket.
@@ -93,7 +92,8 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
   private final FileWatch files;
   private final NodeStatusRegistry statusRegistry;
   private final DnsController dns;
-  private final @Nullable TcpRelay joinRelay;
+  private final JoinRelay joinRelay;
+  private final NodeRoleChange role;
 
   private NodeAgent(
       DirectoryLock lock,
@@ -105,7 +105,9 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
       FileWatch files,
       NodeStatusRegistry statusRegistry,
       DnsController dns,
-      @Nullable TcpRelay joinRelay) {
+      JoinRelay joinRelay,
+      NodeRoleChange role) {
+    this.role = role;
     this.joinRelay = joinRelay;
     this.dns = dns;
     this.lock = lock;
@@ -289,31 +291,13 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
                     ? revocations.answer(line)
                     : answer(line, nodeStatus, http, cluster)));
     var files = watchFiles(settings, agent);
-    var joinRelay = relayJoins(settings, statusRegistry);
+    var joinRelay = new JoinRelay(settings, statusRegistry);
+    var previous = System.getProperty("selvedge.previous-authority");
+    var role =
+        new NodeRoleChange(
+            settings.enrollment(), identity.grant(), previous == null ? null : Path.of(previous));
     return new NodeAgent(
-        lock, agent, status, http, cluster, kernel, files, statusRegistry, dns, joinRelay);
-  }
-
-  /** Starts forwarding the join port to the authority, if the settings require it. */
-  private static @Nullable TcpRelay relayJoins(
-      NodeSettings settings, NodeStatusRegistry statusRegistry) {
-    var authority = settings.joinRelay();
-    if (authority == null) {
-      return null;
-    }
-    try {
-      return TcpRelay.open(authority.getPort(), authority);
-    } catch (IOException failed) {
-      statusRegistry
-          .problems()
-          .set(
-              "join-relay",
-              Problem.error(
-                  "cannot listen for joining nodes on TCP port %d: %s"
-                      .formatted(authority.getPort(), failed.getMessage()),
-                  "stop the process that uses the port, and restart the node agent"));
-      return null;
-    }
+        lock, agent, status, http, cluster, kernel, files, statusRegistry, dns, joinRelay, role);
   }
 
   /**
@@ -368,6 +352,33 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
    */
   public void checkFiles() {
     files.check();
+  }
+
+  /**
+   * Adapts the agent to the node's current role, and returns whether it must restart for that. Must
+   * be called every few seconds.
+   */
+  public boolean followRole() {
+    var state = statusRegistry.viewAndPlan();
+    var grant = state == null ? null : state.ownGrant();
+    if (grant == null) {
+      return false;
+    }
+    joinRelay.update(grant);
+    var outbox = statusRegistry.reports().outbox();
+    try {
+      boolean needsRestart = role.needsRestart(grant, outbox != null && outbox.isAnyDelivered());
+      statusRegistry.problems().clear("role");
+      return needsRestart;
+    } catch (IOException failed) {
+      statusRegistry
+          .problems()
+          .set(
+              "role",
+              Problem.error(
+                  "failed to take on the node's new role: " + failed, "check the host's disk"));
+      return false;
+    }
   }
 
   /** Returns whether the agent must restart with other settings; see {@link SettingsTrial}. */
@@ -441,9 +452,7 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
   public void close() throws IOException {
     status.close();
     http.close();
-    if (joinRelay != null) {
-      joinRelay.close();
-    }
+    joinRelay.close();
     kernel.close();
 
     dns.close();

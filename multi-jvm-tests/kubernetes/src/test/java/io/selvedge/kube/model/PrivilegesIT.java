@@ -74,7 +74,7 @@ class PrivilegesIT {
       }
     }
     var workloads = objects("Fabric").findFirst().orElseThrow().at("/spec/workloads");
-    var endpoint = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
+    var endpoint = "private";
     var join = new JoinConfig("00", "public", "audience", Map.of(), "", List.of(), endpoint);
     for (var component : List.of("edge", "cloud-agent", "connector")) {
       var pod =

@@ -37,7 +37,7 @@ record PlannerTimingMeasurement(double viewMillis, double fullMillis, double inc
           /* controlPort= */ 7946,
           /* gatewayPort= */ 7948,
           /* clusterPort= */ 2551,
-          /* apiPort= */ 0,
+          /* authorityPorts= */ List.of(),
           /* ipv6= */ true,
           /* inCloud= */ false,
           /* nameServers= */ List.of());

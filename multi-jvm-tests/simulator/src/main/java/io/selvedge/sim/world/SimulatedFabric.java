@@ -40,7 +40,7 @@ public final class SimulatedFabric {
           /* controlPort= */ 7946,
           /* gatewayPort= */ 7948,
           /* clusterPort= */ 2551,
-          /* apiPort= */ 0,
+          /* authorityPorts= */ List.of(),
           /* ipv6= */ true,
           /* inCloud= */ false,
           /* nameServers= */ List.of());

@@ -11,6 +11,7 @@ import io.selvedge.kube.model.AgentRollingUpdate.Authorities;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
+import io.selvedge.model.NodeRole;
 import io.selvedge.node.status.RolloutReport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -96,7 +97,8 @@ final class AgentWorkloadPlanner {
     if (facts.cni() != Cni.SELVEDGE) {
       addTemplate(PodTemplates.CLOUD_AGENT);
     }
-    if (joinConfig.forConnectors() != null) {
+    if (joinConfig.forConnectors() != null
+        && facts.nodes().values().stream().anyMatch(NodeFacts::isPlainConnector)) {
       addTemplate(PodTemplates.CONNECTOR);
     }
     if (!workloads.usesBarePods()) {
@@ -362,14 +364,11 @@ final class AgentWorkloadPlanner {
               + " address and the setting selvedge.node.authority.tokens.accepted = on");
     } else {
       maps.add(
-          facts.ownedByFabric(
-              ManagedResourceKind.CONFIG_MAP.newObject(PodTemplates.JOIN_ENDPOINT)));
-      maps.getLast().putObject("data").put(PodTemplates.JOIN_ENDPOINT, joinConfig.joinEndpoint());
+          facts.ownedByFabric(ManagedResourceKind.CONFIG_MAP.newObject(JoinConfig.JOIN_ENDPOINT)));
+      maps.getLast().putObject("data").put(JoinConfig.JOIN_ENDPOINT, joinConfig.joinEndpoint());
       var forConnectors = joinConfig.forConnectors();
       if (forConnectors != null) {
-        maps.getLast()
-            .withObject("/data")
-            .put(PodTemplates.PRIVATE_ENDPOINT, forConnectors.joinEndpoint());
+        maps.getLast().withObject("/data").put(JoinConfig.PRIVATE_ENDPOINT, forConnectors);
       }
     }
     var authoritySecret = live.get(ManagedResourceKind.SECRET, AUTHORITY_SECRET);
@@ -464,7 +463,9 @@ final class AgentWorkloadPlanner {
     }
     boolean hasTemplate =
         pod.isCloudPod()
-            ? !cloud.isMissingNode() && !KubeObjects.isTerminating(cloud)
+            ? !cloud.isMissingNode()
+                && !KubeObjects.isTerminating(cloud)
+                && !node.roles().contains(NodeRole.AGENT)
             : templates.containsKey(pod.component());
     return !node.edge() && hasTemplate;
   }

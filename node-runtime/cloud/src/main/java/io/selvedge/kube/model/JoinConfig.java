@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param invitations the invitations for nodes that have neither a token nor keys, by node name
  * @param authorityId identifies the state of the authority; empty if the authority has no ID
  * @param revoked the names of the nodes that were revoked and may not join automatically
- * @param forConnectors the endpoint at which connectors join; null if the operator runs no
- *     connectors
+ * @param forConnectors the join endpoint at the private address of the active authority; null if
+ *     the operator runs no connectors
  */
 public record JoinConfig(
     String root,
@@ -26,15 +26,13 @@ public record JoinConfig(
     Map<String, String> invitations,
     String authorityId,
     List<String> revoked,
-    @Nullable PrivateEndpoint forConnectors) {
+    @Nullable String forConnectors) {
 
-  /**
-   * The join port of an authority node that only the connectors can reach.
-   *
-   * @param address the IP address to which connectors forward the join port
-   * @param joinEndpoint the join endpoint at that address
-   */
-  public record PrivateEndpoint(String address, String joinEndpoint) {}
+  /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
+  public static final String JOIN_ENDPOINT = "entrance";
+
+  /** The key of the endpoint {@link #forConnectors}, in the ConfigMap {@value #JOIN_ENDPOINT}. */
+  public static final String PRIVATE_ENDPOINT = "private";
 
   /**
    * The name of the ConfigMap that lists the revoked nodes. It has no owner, so it outlives an

@@ -128,6 +128,11 @@ public record OperatorInputs(
       return roles.contains(NodeRole.EDGE);
     }
 
+    /** Returns whether the node is a connector that does not run the authority. */
+    boolean isPlainConnector() {
+      return roles.contains(NodeRole.CONNECTOR) && roles.contains(NodeRole.AGENT);
+    }
+
     /** Returns whether edges may depend on the node, which a drained connector rules out. */
     boolean isActiveConnector() {
       return roles.contains(NodeRole.CONNECTOR) && !roles.contains(NodeRole.DRAINING);

@@ -17,7 +17,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Gatherers;
@@ -39,12 +38,6 @@ final class PodTemplates {
   static final String PLACEMENT = "selvedge.io/placement";
   static final String AFFINITY =
       "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
-
-  /** The name of the ConfigMap that stores the join endpoint, and also the key within it. */
-  static final String JOIN_ENDPOINT = "entrance";
-
-  /** The key of the join endpoint for connectors, in the ConfigMap {@value #JOIN_ENDPOINT}. */
-  static final String PRIVATE_ENDPOINT = "private";
 
   static final String INVITATION = "invitation";
 
@@ -83,8 +76,7 @@ final class PodTemplates {
           .put("operator", "In")
           .putArray("values")
           .add(NodeManifestParser.AS_AGENT);
-      var authority = Objects.requireNonNull(joinConfig.forConnectors());
-      addSetting(pod, "selvedge.node.join-relay=" + authority.address());
+      addSetting(pod, "selvedge.node.join-relay=on");
     } else {
       roles.addObject().put("key", NodeManifestParser.CLOUD_AGENT).put("operator", "Exists");
       List.of(
@@ -93,8 +85,10 @@ final class PodTemplates {
               NodeManifestParser.AUTHORITY)
           .forEach(role -> roles.addObject().put("key", role).put("operator", "DoesNotExist"));
     }
-    addEnvFrom(pod, "configMapKeyRef", JOIN_ENDPOINT, JOIN_ENDPOINT)
-        .put("key", component.equals(CONNECTOR) ? PRIVATE_ENDPOINT : JOIN_ENDPOINT);
+    addEnvFrom(pod, "configMapKeyRef", JoinConfig.JOIN_ENDPOINT, JoinConfig.JOIN_ENDPOINT)
+        .put(
+            "key",
+            component.equals(CONNECTOR) ? JoinConfig.PRIVATE_ENDPOINT : JoinConfig.JOIN_ENDPOINT);
     pod.withArray(CONTAINER + "/volumeMounts")
         .addObject()
         .put("name", "token")

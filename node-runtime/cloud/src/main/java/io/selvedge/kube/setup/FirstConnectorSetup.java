@@ -13,15 +13,21 @@ import io.selvedge.disk.SecretDirectory;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OfflineNodeGrantIssuer;
+import io.selvedge.file.SecretFile;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.join.JoinRejectedException;
+import io.selvedge.join.JoinServerInfo;
+import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.JoinConfig;
 import io.selvedge.model.PrivilegeLevel;
 import io.selvedge.node.install.HostInstaller;
+import io.selvedge.node.settings.NodeIdentity;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -33,8 +39,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets up this host as the cloud node that runs the authority and reads the intent from Kubernetes.
- * That node is the first connector, unless the Fabric has the annotation {@value #AUTHORITY_NODE}.
+ * Sets up this host as one of the {@linkplain KubeObjects#authorityNodes authority nodes}. The
+ * first one initializes the fabric, and the others join it.
  *
  * <p>The authority's keys are delivered in a Secret, which is deleted once they are on the local
  * disk, so that Kubernetes retains no key of the fabric. An interrupted setup can be resumed by
@@ -43,13 +49,13 @@ import org.jspecify.annotations.Nullable;
  * @param config the node's configuration file, which is written last; the enrollment directory is
  *     created next to it
  * @param state the parent directory for the authority's directory and the node's data
+ * @param token the file with the service account token for joining
  */
-public record FirstConnectorSetup(KubeApiClient cluster, String node, Path config, Path state) {
-  private static final String AUTHORITY_NODE = "selvedge.io/authority-node";
+public record FirstConnectorSetup(
+    KubeApiClient cluster, String node, Path config, Path state, Path token) {
   private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
-  private static final String REVOKED_NODES =
-      "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D"
-          + JoinConfig.REVOKED_CONFIG_MAP;
+  private static final String CONFIG_MAP =
+      "/api/v1/namespaces/selvedge/configmaps?fieldSelector=metadata.name%3D";
 
   /** The files of an authority directory that the Secret must contain. */
   public static final List<String> FILES =
@@ -65,7 +71,7 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
    * waiting for, or null when it is complete.
    */
   public @Nullable String advance() throws IOException {
-    if (Files.exists(config)) {
+    if (Files.exists(config) && Files.exists(key())) {
       return null;
     }
     var fabrics = cluster.list(IntentObjectKind.FABRIC, "");
@@ -77,22 +83,20 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
         .getFirst()
         .at("/spec/connectors")
         .forEach(each -> connectors.add(each.path("node").asText()));
-    var first =
-        fabrics
-            .getFirst()
-            .at("/metadata/annotations")
-            .path(AUTHORITY_NODE)
-            .asText(connectors.getFirst());
-    if (!first.equals(node)) {
-      return "'selvedge join' to be run in this pod: only %s enrolls automatically"
-          .formatted(first);
+    var listed = KubeObjects.authorityNodes(fabrics.getFirst());
+    boolean hasRun = fabrics.getFirst().path("status").has("conditions");
+    if (!listed.getFirst().equals(node) || (hasRun && listed.size() > 1)) {
+      return join();
+    }
+    if (Files.exists(config) && Files.exists(state.resolve("authority"))) {
+      return null; // The node agent reports the missing key, and maintains the tunnels.
     }
     boolean separate = !connectors.contains(node);
     var missingLabel = separate ? missingLabel(connectors) : null;
     if (missingLabel != null) {
       return missingLabel;
     }
-    if (fabrics.getFirst().path("status").has("conditions")) {
+    if (hasRun) {
       // The Fabric has conditions, so it has run before. Do not initialize it again: a new
       // authority would know no edges, and no edge would trust its keys.
       return ("%s and %s to be restored from a backup: this fabric has run before,"
@@ -117,10 +121,54 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
       enroll(new AuthorityDirectory(directory), fabrics, nodes, enrollment);
     }
     // Nodes that an earlier authority revoked must not join this authority automatically.
-    for (var revoked : cluster.list(REVOKED_NODES)) {
+    for (var revoked : cluster.list(CONFIG_MAP + JoinConfig.REVOKED_CONFIG_MAP)) {
       new AuthorityDirectory(directory).deny(revoked.at("/data/nodes").asText().lines().toList());
     }
     cluster.delete(SECRETS + "/authority");
+    writeConfig();
+    return null;
+  }
+
+  /**
+   * Joins the running authority, which sends its key. The node agent downloads the rest of the
+   * authority's directory. A host that is already enrolled keeps its own keys.
+   */
+  private @Nullable String join() throws IOException {
+    var enrollment = config.resolveSibling("enrollment");
+    var problem = "it has not started yet";
+    for (var map : cluster.list(CONFIG_MAP + JoinConfig.JOIN_ENDPOINT)) {
+      // The second endpoint is for a connector, which cannot forward its own request.
+      for (var name : List.of(JoinConfig.JOIN_ENDPOINT, JoinConfig.PRIVATE_ENDPOINT)) {
+        if (map.path("data").has(name)) {
+          try {
+            var endpoint = JoinServerInfo.parse(map.path("data").path(name).asText());
+            new ServiceAccountJoinProcedure(endpoint, token, enrollment).rejoin();
+            var received = enrollment.resolve(NodeIdentity.AUTHORITY_KEY);
+            writeConfig();
+            SecretFile.createDirectories(state.resolve("authority"));
+            AtomicFile.writeSecret(key(), SecretFile.text(received) + "\n");
+            AtomicFile.delete(received);
+            return null;
+          } catch (JoinRejectedException rejected) {
+            throw rejected; // Frequent attempts would lock out all clients of the connector.
+          } catch (ConnectException unreachable) {
+            problem =
+                unreachable.getMessage()
+                    + ". If all authority nodes are lost, run 'selvedge restore FILE'";
+          } catch (IOException temporary) {
+            return "the active authority to admit this node: " + temporary.getMessage();
+          }
+        }
+      }
+    }
+    return "the active authority to admit this node: " + problem;
+  }
+
+  private Path key() {
+    return state.resolve("authority").resolve(AuthorityDirectories.KEY_FILE);
+  }
+
+  private void writeConfig() throws IOException {
     AtomicFile.write(
         config,
         """
@@ -130,8 +178,11 @@ public record FirstConnectorSetup(KubeApiClient cluster, String node, Path confi
           authority { journal = "h2:%4$s/journal", tokens.accepted = on }
         }
         """
-            .formatted(node, state.resolve("node"), enrollment, directory));
-    return null;
+            .formatted(
+                node,
+                state.resolve("node"),
+                config.resolveSibling("enrollment"),
+                state.resolve("authority")));
   }
 
   /**

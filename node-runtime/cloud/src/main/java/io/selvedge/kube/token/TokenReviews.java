@@ -10,6 +10,8 @@ import io.selvedge.enrollment.BoundServiceAccountToken;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.intent.IntentAssembler;
+import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.kube.client.KubeApiClient;
@@ -38,18 +40,21 @@ public final class TokenReviews
         AutoCloseable {
   private final FailureReporter failure =
       new FailureReporter("token-reviews", "check that this node reaches the API server");
+  private static final String AUTHORITY_USER = "system:serviceaccount:selvedge:cloud";
   private static final String EXTRA_PREFIX = "authentication.kubernetes.io/";
 
   /** The maximum time that a request waits for earlier requests to finish. */
   private static final Duration QUEUE_TIMEOUT = Duration.ofSeconds(30);
 
   private final ServiceAccountJoinSettings settings;
+  private final String fabric;
   private final String audience;
   private final Semaphore permit = new Semaphore(1, true);
   private volatile @Nullable KubeApiClient client;
 
   public TokenReviews(ServiceAccountJoinSettings settings, String fabric) {
     this.settings = settings;
+    this.fabric = fabric;
     this.audience = ServiceAccountJoinSettings.audience(fabric);
   }
 
@@ -74,7 +79,8 @@ public final class TokenReviews
                   Objects.requireNonNullElse(status.getError(), "no reason given"), audience));
     }
     var user = status.getUser().getUsername();
-    if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
+    boolean isAuthority = user.equals(AUTHORITY_USER);
+    if (!isAuthority && !user.equals("system:serviceaccount:" + settings.serviceAccount())) {
       throw new JoinRejectedException(
           "the token belongs to %s: use a token of the service account %s"
               .formatted(user, settings.serviceAccount()));
@@ -83,14 +89,18 @@ public final class TokenReviews
         extra(status, "credential-id"),
         issuedAt(token),
         extra(status, "node-name"),
-        extra(status, "node-uid"));
+        extra(status, "node-uid"),
+        isAuthority);
   }
 
   @Override
-  public @Nullable String uidOf(String node) throws IOException {
+  public @Nullable String uidOf(BoundServiceAccountToken token) throws IOException {
+    var node = token.node();
     var found =
         callExclusively(api -> Optional.ofNullable(api.nodes().withName(node).get())).orElse(null);
-    if (found != null
+    if (found != null && token.isAuthority()) {
+      requireAuthorityNode(node, found.getMetadata().getLabels());
+    } else if (found != null
         && !isManagedConnector(found.getMetadata().getLabels())
         && Stream.of(NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT)
             .noneMatch(found.getMetadata().getLabels()::containsKey)) {
@@ -100,6 +110,33 @@ public final class TokenReviews
               .formatted(node, NodeManifestParser.EDGE, NodeManifestParser.CLOUD_AGENT));
     }
     return found == null ? null : found.getMetadata().getUid();
+  }
+
+  /** Rejects a Node unless the Fabric lists it as an authority node, and its labels agree. */
+  private void requireAuthorityNode(String node, Map<String, String> labels) throws IOException {
+    var path =
+        KubeApiClient.path(IntentObjectKind.FABRIC) + "?fieldSelector=metadata.name%3D" + fabric;
+    String listed = callExclusively(api -> api.raw(path, "GET", null));
+    if (!KubeObjects.authorityNodes(KubeApiClient.JSON.readTree(listed).at("/items/0"))
+        .contains(node)) {
+      throw new JoinRejectedException(
+          "the Fabric does not list %s as an authority node; add it to the Helm value cluster.moreAuthorityNodes"
+              .formatted(node));
+    }
+    var connector = labels.get(IntentAssembler.CONNECTOR_LABEL);
+    if (labels.containsKey(NodeManifestParser.EDGE)
+        || (connector == null
+            ? !labels.containsKey(NodeManifestParser.AUTHORITY)
+            : connector.equals(NodeManifestParser.AS_AGENT))) {
+      throw new IOException(
+          "%s is not labeled as an authority node; run 'kubectl label --overwrite node %1$s %s= %s-'"
+              .formatted(
+                  node,
+                  connector == null
+                      ? NodeManifestParser.AUTHORITY
+                      : IntentAssembler.CONNECTOR_LABEL,
+                  NodeManifestParser.EDGE));
+    }
   }
 
   /** Returns whether the labels belong to a connector that the operator runs as a pod. */

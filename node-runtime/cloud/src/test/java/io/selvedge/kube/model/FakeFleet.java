@@ -60,6 +60,17 @@ final class FakeFleet {
       this.site = site;
     }
 
+    Set<NodeRole> roles() {
+      if (isSeparateAuthority) {
+        return Set.of(NodeRole.CLOUD);
+      }
+      return isConnector()
+          ? Set.of(
+              NodeRole.CONNECTOR,
+              component.equals(PodTemplates.CLOUD) ? NodeRole.CLOUD : NodeRole.AGENT)
+          : Set.of(NodeRole.EDGE);
+    }
+
     boolean isConnector() {
       return !component.equals(PodTemplates.EDGE);
     }
@@ -135,10 +146,7 @@ final class FakeFleet {
             new NodeFacts(
                 name,
                 name,
-                Set.of(
-                    host.isSeparateAuthority
-                        ? NodeRole.CLOUD
-                        : host.isConnector() ? NodeRole.CONNECTOR : NodeRole.EDGE),
+                host.roles(),
                 host.isOnline,
                 host.site,
                 host.labels,
@@ -159,7 +167,7 @@ final class FakeFleet {
             FabricDnsSettings.DEFAULT,
             false);
     var settings = new AgentPodSettings(workloads.deepCopy(), 1);
-    var endpoint = new JoinConfig.PrivateEndpoint("10.0.0.2", "private");
+    var endpoint = "private";
     var pods = hosts.values().stream().flatMap(host -> host.pods.stream()).map(AgentPod::of);
     return OperatorReconcilePlan.of(
         new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes),

@@ -333,9 +333,7 @@ final class NftRules {
     lines.add("udp dport " + fixed.gatewayPort() + " accept");
     lines.addAll(overlay.fabric());
     allowTcpPort(fixed.clusterPort(), lines);
-    if (fixed.apiPort() != 0) {
-      allowTcpPort(fixed.apiPort(), lines);
-    }
+    fixed.authorityPorts().forEach(port -> allowTcpPort(port, lines));
     lines.add("icmp type { echo-request, echo-reply } accept");
     lines.add("icmpv6 type { echo-request, echo-reply } accept");
     table.chain("control_traffic", lines);

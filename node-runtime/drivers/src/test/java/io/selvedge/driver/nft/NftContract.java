@@ -28,7 +28,7 @@ abstract class NftContract extends HostConfigDriverContract<PacketFilterResource
         7946,
         7948,
         2551,
-        2552,
+        List.of(2552),
         true,
         Stream.of("10.0.0.0/8", "100.71.0.0/16", "fd00::/8")
             .map(Cidr::parse)

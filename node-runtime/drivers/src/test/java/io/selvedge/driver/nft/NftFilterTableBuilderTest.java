@@ -29,7 +29,7 @@ class NftFilterTableBuilderTest {
             1,
             2,
             3,
-            4,
+            List.of(4),
             false,
             new TreeSet<>(),
             new TreeSet<>());
@@ -46,7 +46,7 @@ class NftFilterTableBuilderTest {
             1,
             2,
             3,
-            4,
+            List.of(4),
             false,
             new TreeSet<>(),
             new TreeSet<>());

@@ -108,6 +108,9 @@ public final class RunNodeCommand extends CliCommand {
         watchdog.check();
         node.checkFiles();
         heap.trimIfGrown();
+        if (node.followRole()) {
+          Watchdog.halt("the node's role has changed", null);
+        }
         if (node.needsRestart(trial, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start))) {
           Watchdog.halt(trial.restartReason(), null);
         }

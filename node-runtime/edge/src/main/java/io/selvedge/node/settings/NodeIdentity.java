@@ -2,11 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.file.SecretFile;
+import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.RecordKeyPair;
@@ -19,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A node's identity, loaded from its enrollment directory.
@@ -35,6 +39,12 @@ public record NodeIdentity(
     RecordSigner signer,
     Path ikeKeyFile,
     List<SignedRecord> records) {
+  /** The file in which a node that runs the authority receives that authority's key. */
+  public static final String AUTHORITY_KEY = "authority.key";
+
+  /** The file with the node's roles, if they have changed since the node enrolled. */
+  private static final String ROLES = "roles";
+
   public NodeIdentity {
     records = List.copyOf(records);
   }
@@ -62,6 +72,10 @@ public record NodeIdentity(
               + " under root.pub (a grant is the signed record that admits a"
               + " node to the fabric); enroll the node again");
     }
+    var roles = enrollment.resolve(ROLES);
+    if (Files.exists(roles)) {
+      grant = grant.withRoles(SecretFile.text(roles).lines().map(NodeRole::valueOf).toList());
+    }
     return new NodeIdentity(
         self,
         grant,
@@ -69,6 +83,12 @@ public record NodeIdentity(
         new RecordSigner(keys.privateKey(), keys.recordKey()),
         enrollment.resolve("ike.key"),
         records);
+  }
+
+  /** Replaces the roles of the grant that {@link #load} returns. Other nodes never see them. */
+  public static void storeRoles(Path enrollment, Set<NodeRole> roles) throws IOException {
+    AtomicFile.writeSecret(
+        enrollment.resolve(ROLES), TextFormatting.join("\n", roles, NodeRole::name));
   }
 
   /** Reads the node's private IKE key. */

@@ -11,7 +11,6 @@ import io.selvedge.model.NodeRole;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -205,17 +204,9 @@ public record NodeSettings(
     return names;
   }
 
-  /**
-   * Returns the join port of the authority to which this connector forwards join requests, or null
-   * if it forwards none.
-   *
-   * @throws IllegalArgumentException if the setting is not an IP address
-   */
-  public @Nullable InetSocketAddress joinRelay() {
-    var authority = ipAddress(all, "join-relay");
-    return authority == null
-        ? null
-        : new InetSocketAddress(authority, port(all, "authority.tokens.port"));
+  /** Returns the TCP port at which hosts and clusters join. */
+  public int joinPort() {
+    return port(all, "authority.tokens.port");
   }
 
   /**
@@ -252,7 +243,10 @@ public record NodeSettings(
         controlPort,
         gatewayPort,
         clusterPort,
-        roles.contains(NodeRole.CLOUD) ? apiPort : 0,
+        // A connector forwards these ports between the authority nodes.
+        roles.contains(NodeRole.CLOUD) || roles.contains(NodeRole.CONNECTOR)
+            ? List.of(apiPort, joinPort())
+            : List.of(),
         hasIpv6(),
         !roles.contains(NodeRole.EDGE),
         dns().addresses().stream().filter(each -> !each.isV6() || hasIpv6()).toList());

@@ -293,7 +293,7 @@ class NodeMetricsTest {
             new GossipStats(1, 2, 3, 4, 5, 6)));
     statusRegistry.publish(
         new NodeStatusRegistry.OutboxStatus(
-            new AuditReportOutbox.Status(2, 300, Instant.EPOCH, 1, 17, 0), null));
+            new AuditReportOutbox.Status(2, 300, Instant.EPOCH, 1, 17, 0, true), null));
     statusRegistry.registerQueue("gossip", () -> new QueueStats(0, 5));
     statusRegistry.problems().set("ipsec", Problem.error("its daemon does not start"));
     statusRegistry.changeLatencies().planned(0);

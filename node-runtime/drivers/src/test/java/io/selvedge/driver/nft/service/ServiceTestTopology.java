@@ -113,7 +113,7 @@ final class ServiceTestTopology implements AutoCloseable {
             7946,
             7948,
             2551,
-            0,
+            List.of(),
             false,
             new TreeSet<>(),
             new TreeSet<>()));
