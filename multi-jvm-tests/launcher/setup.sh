@@ -213,6 +213,7 @@ set_up_lab() {
   case " $* " in
     *" --kubelet "*) packages+=("${kubelet_packages[@]}") ;;
     " soak "*) packages+=(gnuplot-nox) ;;
+    " bench failover "*) packages+=("${kubelet_packages[@]}" openssl postgresql) ;;
     " bench dns "*) packages+=(dnsperf knot unbound) ;;
     " bench throughput "*) packages+=(ethtool iperf3 nebula strongswan-swanctl) ;;
   esac

@@ -20,13 +20,18 @@ final class FleetTraffic implements AutoCloseable {
   private final ConnectionMeter connections;
 
   FleetTraffic(Lab lab, List<String> pods) {
+    this(lab, pods, pods);
+  }
+
+  /** Resolves names only in some pods, because another CNI plugin's pods use the cluster's DNS. */
+  FleetTraffic(Lab lab, List<String> pods, List<String> resolving) {
     var pairs = new HashMap<String, String>();
     for (var pod : pods) {
       var next = pods.get((pods.indexOf(pod) + 1) % pods.size());
       pairs.put(pod, next);
       pingers.add(Pinger.start(pod + "->" + next, lab.netns(pod), null, lab.podAddress(next)));
-      resolvers.put(pod, new DnsGapMeter(lab.netns(pod)));
     }
+    resolving.forEach(pod -> resolvers.put(pod, new DnsGapMeter(lab.netns(pod))));
     connections = new ConnectionMeter(lab, pairs);
   }
 

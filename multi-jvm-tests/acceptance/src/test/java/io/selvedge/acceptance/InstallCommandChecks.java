@@ -152,7 +152,12 @@ record InstallCommandChecks(LabLifecycleManager session, ProgressPrinter progres
     return result.out();
   }
 
-  private String commandLine(String arguments) {
+  /** Runs a command as the unprivileged user, and returns only its standard output. */
+  String output(String arguments) {
+    return sh(commandLine(arguments));
+  }
+
+  String commandLine(String arguments) {
     return ("setpriv --reuid=65534 --regid=65534 --clear-groups env -i --chdir=%1$s HOME=%1$s"
             + " PATH=%1$s %2$s/bin/java @dist/cli.jvmoptions -cp dist/selvedge.jar"
             + " io.selvedge.cli.Selvedge %3$s")

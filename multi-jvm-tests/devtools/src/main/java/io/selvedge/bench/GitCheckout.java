@@ -131,9 +131,11 @@ public final class GitCheckout implements AutoCloseable {
 
   /** Starts the benchmark lab from the given manifests, measures it and removes it. */
   List<BenchmarkMeasurement> measureLab(
-      Path manifests, ProgressPrinter progress, LabMeasurement measurement) {
+      Path manifests, ProgressPrinter progress, LabMeasurement measurement, String... options) {
     try {
-      lab("up", "-f", manifests.toString());
+      lab(
+          Stream.concat(Stream.of("up", "-f", manifests.toString()), Stream.of(options))
+              .toArray(String[]::new));
       return measurement.measure(LabLifecycleManager.of(LAB, progress).open());
     } catch (IOException failed) {
       throw new LabException("the benchmark failed: " + failed, failed);

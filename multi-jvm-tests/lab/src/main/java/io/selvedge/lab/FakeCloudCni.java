@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -35,13 +36,16 @@ record FakeCloudCni(LabPaths paths, LabTopology topology, Intent intent) {
     }
   }
 
-  void install() throws IOException {
+  void install(Predicate<String> nodes) throws IOException {
     var cloud = intent.fabric().cloud();
     if (cloud == null || cloud.cni() == Cni.SELVEDGE) {
       return;
     }
     var members = members(cloud.cni());
     for (var node : members.entrySet()) {
+      if (!nodes.test(node.getKey())) {
+        continue;
+      }
       configureNode(node.getKey(), node.getValue(), members, cloud.cni());
       Files.writeString(
           paths.conflists(node.getKey()).resolve("10-" + cloud.cni() + ".conflist"),

@@ -3,9 +3,13 @@
 package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
+import java.io.IOException;
 import java.util.List;
 
-/** Makes the kubelet of a lab host fail in the ways that KubeEdge's EdgeCore does. */
+/**
+ * Makes the kubelet of a lab host fail in the ways that KubeEdge's EdgeCore does, or together with
+ * its host.
+ */
 public final class KubeletFaults {
   private static final String TABLE = "inet lab-kubelet";
 
@@ -63,6 +67,22 @@ public final class KubeletFaults {
    */
   public void wipeVolumes() {
     ProcessRunner.runOrThrow("nsenter", "--mount", "--target=" + pid(), "sh", "-ec", WIPE);
+  }
+
+  /**
+   * Cuts the power of a real kubelet's host, which closes no connection. The host keeps {@code
+   * /etc} and {@code /var/lib}, except for the state of containerd and the kubelet. The lab's pods
+   * on that host lose their network namespaces for good.
+   */
+  public void powerOff() {
+    lab.powerOff(lab.host(node));
+  }
+
+  /** Boots the host after {@link #powerOff}, without waiting for its kubelet. */
+  public void powerOn() throws IOException {
+    new LabNetwork(paths, lab.topology()).attach(lab.host(node));
+    new FakeCloudCni(paths, lab.topology(), OfflineLabEnroller.intent(paths)).install(node::equals);
+    new LabKubelets(paths, lab).boot(node);
   }
 
   /** Runs a Bash script on the host of a real kubelet, and returns its output. */

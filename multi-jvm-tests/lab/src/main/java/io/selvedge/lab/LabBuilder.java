@@ -127,7 +127,7 @@ final class LabBuilder {
 
   private void startNodes(Lab lab, Consumer<Lab> beforeInstall) {
     try {
-      new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install();
+      new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install(_ -> true);
       if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
         new LabKubelets(paths, lab).up();
         progress.print("started the kubelets and loaded the container images");

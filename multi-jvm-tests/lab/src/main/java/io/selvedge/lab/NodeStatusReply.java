@@ -125,6 +125,16 @@ public record NodeStatusReply(
     return tunnels.stream().filter(one -> one.peer().equals(peer)).findFirst().orElse(null);
   }
 
+  /** Returns the sorted fabric addresses of the members that are up in the node's Akka cluster. */
+  List<String> members() {
+    return list(document, "members").stream()
+        .map(NodeStatusReply::map)
+        .filter(member -> text(member, "status").equals("Up"))
+        .map(member -> text(member, "address").replaceFirst(":\\d+$", ""))
+        .sorted()
+        .toList();
+  }
+
   static NodeStatusReply of(Map<String, Object> document) {
     var tunnels =
         list(document, "tunnels").stream()
