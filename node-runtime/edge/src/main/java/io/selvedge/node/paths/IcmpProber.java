@@ -83,7 +83,9 @@ public final class IcmpProber implements Prober {
   private final Set<IpAddress> extended = new HashSet<>();
   private Runnable stopSeries = () -> {};
   private @Nullable SeriesListener current;
+  private @Nullable SeriesListener routine;
   private long nextSeriesAt;
+  private long othersDueAt = Long.MIN_VALUE;
   private boolean failing;
 
   /** Whether the probe rate has increased since the current series was chosen. */
@@ -261,6 +263,7 @@ public final class IcmpProber implements Prober {
       var burst = new PingSeries(format, fast, ProbeRateController.BURST_PROBES, period, timeout);
       current = new SeriesListener(true, period);
       stopSeries = pinger.start(burst, failing ? delayMillis : 0, current);
+      probeOthersIfDue(fast);
       return;
     }
     suspects.clear();
@@ -276,6 +279,16 @@ public final class IcmpProber implements Prober {
               purpose.timeoutMillis);
       current = new SeriesListener(false, series.periodMillis());
       stopSeries = pinger.start(series, delayMillis, current);
+    }
+  }
+
+  /** Keeps the health of the other addresses current, because fast mode can last indefinitely. */
+  private void probeOthersIfDue(List<IpAddress> fast) {
+    var others = alwaysProbed.stream().filter(address -> !fast.contains(address)).toList();
+    if (!others.isEmpty() && probeRate.nowMillis() >= othersDueAt) {
+      othersDueAt = probeRate.nowMillis() + Purpose.HEALTH.periodMillis;
+      routine = new SeriesListener(false, 0);
+      var _ = pinger.start(new PingSeries(format, others, 1, 0, purpose.timeoutMillis), 0, routine);
     }
   }
 
@@ -410,7 +423,7 @@ public final class IcmpProber implements Prober {
       repeated.remove(echo.target());
       if (echo.isAnswered()) {
         onLateReply(echo);
-      } else if (isCurrent || lostSince.containsKey(echo.target())) {
+      } else if (isCurrent || equals(routine) || lostSince.containsKey(echo.target())) {
         // The losses of an earlier series are outdated once the address has replied again.
         missed(echo.target());
       }

@@ -104,6 +104,25 @@ class IcmpProberTest {
   }
 
   @Test
+  void keepsProbingHealthyAddressesWhileNewOnesProlongFastMode() {
+    var targets = new TreeSet<>(PEERS);
+    IntStream.range(1, 10).forEach(i -> targets.add(IpAddress.parse("100.71.1." + i)));
+    var prober = open(Purpose.HEALTH);
+    for (int second = 0; second < 180; second++) {
+      if (second == 60) {
+        replies.clear();
+      }
+      if (second % 20 == 0) {
+        targets.add(IpAddress.parse("100.71.2." + second));
+        prober.watch(targets, targets);
+      }
+      rate.startFastMode();
+      pinger.advance(1_000);
+    }
+    assertThat(replies).hasSizeBetween(6, 9);
+  }
+
+  @Test
   void usesNewFlowEveryFiveSecondsWithinCloud() {
     idle(Purpose.IN_CLOUD, PEERS);
     pinger.advance(60_000);
