@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Makes a standby authority node the active one when the cluster singleton moves to it.
@@ -24,6 +25,9 @@ final class ActiveRole {
   /** Less than the time after which another node takes over from a suspended process. */
   private static final Duration LEASE = Duration.ofSeconds(10);
 
+  /** Lets the heartbeats of the other nodes arrive after a short pause of this process. */
+  private static final int OUTVOTED_CHECKS = 3;
+
   private final FailureReporter failure = FailureReporter.ofAuthority();
   private final Semaphore changes = new Semaphore(0);
   private volatile boolean elected;
@@ -39,17 +43,29 @@ final class ActiveRole {
     return System.nanoTime() - confirmedAt < LEASE.toNanos();
   }
 
-  /** Runs until the thread is interrupted, and throws after the role was lost. */
-  void run(AuthorityFiles files, Runnable activate, Runnable deactivate) {
+  /**
+   * Runs until the thread is interrupted, and throws after the role was lost.
+   *
+   * @param isOutvoted whether the members that this node cannot reach are about to replace it. The
+   *     split brain resolver would stop this node only at about the time when they do.
+   */
+  void run(
+      AuthorityFiles files, BooleanSupplier isOutvoted, Runnable activate, Runnable deactivate) {
     try {
       while (!tryToActivate(files, activate)) {
         var _ =
             changes.tryAcquire(
                 (elected ? CHECK_INTERVAL : DOWNLOAD_INTERVAL).toMillis(), TimeUnit.MILLISECONDS);
       }
-      while (elected && mayBeOwner(files)) {
-        confirmedAt = System.nanoTime();
-        var _ = changes.tryAcquire(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+      // An unreachable database blocks the check for seconds.
+      var ownership = Thread.startVirtualThread(() -> confirmWhileOwner(files));
+      try {
+        for (int outvoted = 0; elected && ownership.isAlive() && outvoted < OUTVOTED_CHECKS; ) {
+          var _ = changes.tryAcquire(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+          outvoted = isOutvoted.getAsBoolean() ? outvoted + 1 : 0;
+        }
+      } finally {
+        ownership.interrupt();
       }
       deactivate.run();
       Thread.sleep(LEASE); // A node that shuts down loses the role too, and interrupts this thread.
@@ -80,6 +96,17 @@ final class ActiveRole {
         failure.retrying("failed to become the active authority", failed);
       }
       return false;
+    }
+  }
+
+  private void confirmWhileOwner(AuthorityFiles files) {
+    try {
+      while (mayBeOwner(files)) {
+        confirmedAt = System.nanoTime();
+        Thread.sleep(CHECK_INTERVAL);
+      }
+    } catch (InterruptedException _) {
+      // The role has ended.
     }
   }
 

@@ -5,6 +5,7 @@ package io.selvedge.authority;
 import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import akka.cluster.Member;
+import akka.cluster.MemberStatus;
 import io.selvedge.actors.audit.AuditProjections;
 import io.selvedge.actors.audit.AuditRetention;
 import io.selvedge.actors.audit.AuditUnavailableException;
@@ -62,6 +63,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -79,6 +81,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -181,7 +184,7 @@ public final class CloudAuthority implements EmbeddedAuthority {
         authority.roleThread =
             Thread.ofVirtual()
                 .name("active-authority")
-                .start(() -> role.run(files, authority::activate, authority::deactivate));
+                .start(() -> role.run(files, authority::isOutvoted, authority::activate, authority::deactivate));
       } else {
         authority.activate();
       }
@@ -379,6 +382,21 @@ public final class CloudAuthority implements EmbeddedAuthority {
   public boolean isOutsideCluster(String node) {
     return authorities().stream()
         .anyMatch(each -> each.node().equals(node) && !each.state().equals("Up"));
+  }
+
+  /** Applies the rule of the split brain resolver, for which the lowest address breaks a tie. */
+  private boolean isOutvoted() {
+    if (cluster == null) {
+      return false;
+    }
+    var detector = cluster.failureDetector();
+    var lost =
+        StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
+            .filter(member -> member.status().equals(MemberStatus.up()))
+            .map(member -> !detector.isAvailable(member.address()))
+            .toList();
+    int lead = 2 * Collections.frequency(lost, true) - lost.size();
+    return lead > 0 || (lead == 0 && lost.indexOf(true) == 0);
   }
 
   private List<InMemoryAuthorityStatus.Authority> authorities() {
