@@ -183,7 +183,7 @@ final class FleetChanges implements AutoCloseable {
     assertThat(recorded).isEqualTo(expected);
   }
 
-  /** Asserts that each host kept the address that it was told, and that no other node got it. */
+  /** Asserts that each host kept the address that it received, and that no other node got it. */
   void assertEachAddressHasOneOwner() {
     if (!unfinishedJoin.isEmpty()) {
       assertThat(join(unfinishedJoin)).as("the interrupted join of " + unfinishedJoin).isTrue();

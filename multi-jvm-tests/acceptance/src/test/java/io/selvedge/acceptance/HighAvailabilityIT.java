@@ -121,7 +121,8 @@ class HighAvailabilityIT {
           grow();
           changes.awaitProgress(TIMEOUT);
         });
-    assertThat(lab().requireStatus("cloud1").roles()).containsExactlyInAnyOrder("agent", "connector");
+    assertThat(lab().requireStatus("cloud1").roles())
+        .containsExactlyInAnyOrder("agent", "connector");
     assertThat(lab().kubelet("cloud1").runOnHost("find /etc /var/lib -name authority.key"))
         .isEmpty();
     assertThat(

@@ -18,7 +18,7 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Measures on real kubelets how long a new Community takes to carry a packet: with one authority,
+ * Measures on real kubelets how long a new Community takes to allow a packet: with one authority,
  * with three, and after the active one has lost power.
  */
 record AuthorityFailoverBenchmark(Path manifests, ProgressPrinter progress) implements Benchmark {
@@ -103,7 +103,7 @@ record AuthorityFailoverBenchmark(Path manifests, ProgressPrinter progress) impl
     long deadline = start + TIMEOUT.toNanos();
     while (!isAnswered(lab)) {
       if (System.nanoTime() > deadline) {
-        throw new LabException("the new Community carried no packet within " + TIMEOUT);
+        throw new LabException("the new Community allowed no packet within " + TIMEOUT);
       }
     }
     return (System.nanoTime() - start) / 1e9;
@@ -111,7 +111,7 @@ record AuthorityFailoverBenchmark(Path manifests, ProgressPrinter progress) impl
 
   private static void deleteCommunity(Lab lab) {
     lab.deleteManifest("measured", COMMUNITY);
-    Await.require(TIMEOUT, "the deleted Community still carries packets", () -> !isAnswered(lab));
+    Await.require(TIMEOUT, "the deleted Community still allows packets", () -> !isAnswered(lab));
   }
 
   /** Pings every 10 ms until the first reply, or for two seconds. */

@@ -72,7 +72,7 @@ public final class KubeletFaults {
   /**
    * Cuts the power of a real kubelet's host, which closes no connection. The host keeps {@code
    * /etc} and {@code /var/lib}, except for the state of containerd and the kubelet. The lab's pods
-   * on that host lose their network namespaces for good.
+   * on that host lose their network namespaces permanently.
    */
   public void powerOff() {
     lab.powerOff(lab.host(node));

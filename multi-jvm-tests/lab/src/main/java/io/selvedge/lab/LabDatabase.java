@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A PostgreSQL server with TLS that runs beside a lab's API server, until the lab is removed. Its
+ * A PostgreSQL server with TLS that runs next to a lab's API server, until the lab is removed. Its
  * user owns its databases, and is not a superuser.
  */
 public record LabDatabase(Lab lab) {

@@ -184,7 +184,9 @@ public final class CloudAuthority implements EmbeddedAuthority {
         authority.roleThread =
             Thread.ofVirtual()
                 .name("active-authority")
-                .start(() -> role.run(files, authority::isOutvoted, authority::activate, authority::deactivate));
+                .start(() ->
+                    role.run(
+                        files, authority::isOutvoted, authority::activate, authority::deactivate));
       } else {
         authority.activate();
       }
