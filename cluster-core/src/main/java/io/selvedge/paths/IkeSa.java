@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the daemon's unique id of the SA, which increases with each new SA. On a connector, the
  *     upper 32 bits of this id and of the CHILD_SA ids are the number of the IKE worker.
  * @param connection the name of the connection from which the SA was created
+ * @param remoteId the name of the peer, or {@code %any} until it has identified itself
  * @param age the time since the SA was established; zero until then
  * @param postQuantum whether the key exchange included ML-KEM (RFC 9370)
  * @param children the installed CHILD_SAs

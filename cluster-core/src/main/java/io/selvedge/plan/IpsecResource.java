@@ -34,7 +34,7 @@ public sealed interface IpsecResource extends HostNetworkResource {
    * settings, so any change produces a new connection. The new connection is loaded in addition to
    * the old one, which is removed once the new one is established.
    *
-   * @param localId the IKE identity (FQDN) of this node, which is its name
+   * @param localId the name of this node; the IKE identity is derived from the key
    * @param remoteAddresses the addresses to connect to, in order; empty if the peer initiates, from
    *     any address
    * @param localAddress the local address to initiate from or listen on; null to follow the host's

@@ -41,6 +41,7 @@ public final class BackupRestoreEventAppender implements BackupRowSource {
   private @Nullable Queue<FabricEvent> appended;
   private BackupRow.@Nullable Event last;
   private long epoch;
+  private long revision;
 
   public BackupRestoreEventAppender(
       BackupRowSource backup, EventRowCodec events, Instant now, @Nullable Rename rename) {
@@ -81,6 +82,8 @@ public final class BackupRestoreEventAppender implements BackupRowSource {
     switch (events.journaled(row).event()) {
       case FabricEvent.Created created -> epoch = created.epoch();
       case FabricEvent.EpochStarted started -> epoch = started.epoch();
+      case FabricEvent.IntentAccepted accepted -> revision = accepted.revision();
+      case FabricEvent.IntentPartAccepted accepted -> revision = accepted.revision();
       case NodeAdded added -> members.put(added.name(), added);
       default -> {}
     }
@@ -92,6 +95,8 @@ public final class BackupRestoreEventAppender implements BackupRowSource {
     if (rename instanceof Rename(var from, var to, var nodeUid)) {
       var moved = Objects.requireNonNull(members.get(from), "the backup lacks its own node");
       var replaced = members.getOrDefault(to, new NodeAdded(to, nodeUid, moved.revision()));
+      // Retains the published connectors, because the journaled intent has the previous name.
+      all.add(new FabricEvent.IntentPartAccepted(revision + 1));
       all.add(new NodeAdded(to, moved.uid(), moved.revision()));
       all.add(new NodeAdded(from, replaced.uid(), replaced.revision()));
     }

@@ -72,6 +72,14 @@ class AuthorityMoveIT {
     sh("kubectl selvedge backup beijing.tar");
 
     powerOff(lost);
+    // The pod expects the API server, which survives in the lost host's namespace, on loopback.
+    lab()
+        .netns("spare")
+        .runOrThrow(
+            "sh",
+            "-c",
+            "setsid socat TCP4-LISTEN:6443,bind=127.0.0.1,fork TCP4:%s:6443 >/dev/null 2>&1 &"
+                .formatted(lab().topology().node(lost).address()));
     moveAddress.run();
     var images = LabUnderTest.checkout().resolve("target/images").toAbsolutePath();
     lab()
@@ -80,11 +88,9 @@ class AuthorityMoveIT {
     sh(
         "kubectl label node spare node-role.kubernetes.io/edge- node-role.kubernetes.io/%s="
             .formatted(role));
-    // The lab's API server runs in the network namespace of the lost host.
-    var server = lab().topology().node(lost).address() + ":6443";
     var upgrade =
-        "selvedge upgrade --no-wait --set cluster.%s=spare,cluster.restoreNode=spare,cluster.apiServer=%s"
-            .formatted(value, server);
+        "selvedge upgrade --no-wait --set cluster.%s=spare,cluster.restoreNode=spare"
+            .formatted(value);
     assertThatThrownBy(() -> sh(upgrade)).hasMessageContaining(lost);
     sh("kubectl delete node " + lost);
     sh(upgrade);

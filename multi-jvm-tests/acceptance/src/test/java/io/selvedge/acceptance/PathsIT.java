@@ -112,7 +112,7 @@ class PathsIT {
     assertThat(ping("edge1", "edge2")).contains(DIRECT);
     assertThat(listSas("edge6", "direct"))
         .as("the edges connect through the public side of their shared NAT" + " (hairpinning)")
-        .containsPattern("remote 'edge7' @ \\S+\\[24501]");
+        .containsPattern("(?m)^edge7-\\w+: .*\\n.*\\n +remote '\\w+' @ \\S+\\[24501]");
     assertThat(ping("edge6", "edge7")).contains(DIRECT);
   }
 

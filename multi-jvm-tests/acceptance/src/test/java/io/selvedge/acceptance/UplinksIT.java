@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -238,7 +239,7 @@ class UplinksIT {
             uplink(device, "state").equals("active")
                 && listSas("edge1")
                     .lines()
-                    .filter(line -> line.contains("local  'edge1'"))
+                    .filter(line -> line.contains("local  '"))
                     .map(line -> line.contains(address + "["))
                     .toList()
                     .equals(List.of(true, true))
@@ -254,10 +255,10 @@ class UplinksIT {
     until(
         "edge2 is connected to cloud1 at " + endpoint,
         () ->
-            listSas("edge2")
-                    .lines()
-                    .filter(line -> line.contains("remote 'cloud1'"))
-                    .map(line -> line.endsWith(endpoint))
+            Pattern.compile("(?m)^cloud1-.*\\n.*\\n +remote '.*")
+                    .matcher(listSas("edge2"))
+                    .results()
+                    .map(sa -> sa.group().endsWith(endpoint))
                     .toList()
                     .equals(List.of(true))
                 && fabric.lab().unhealthyNodes().isEmpty());

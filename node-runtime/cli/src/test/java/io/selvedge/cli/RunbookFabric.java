@@ -18,6 +18,7 @@ import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.node.settings.NodeIdentity;
@@ -31,6 +32,7 @@ import io.selvedge.replication.node.RecordReplicationStateMachine;
 import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -168,6 +170,10 @@ final class RunbookFabric implements AutoCloseable {
         var entities = new LocalEntityClient(journal, new EntityFactory(cluster, signer))) {
       var reconciler = new IntentReconciler(entities, cluster, random);
       reconciler.recoverRecords(running.node.records().recordsOf(signer.key()));
+      var connectors = Objects.requireNonNull(running.node.view().fabricSettings()).connectors();
+      assertThat(SignedRecordFilters.payloads(reconciler.published(), FabricSettings.class))
+          .as("the settings that nodes can receive before the manifests are applied")
+          .allMatch(each -> each.connectors().equals(connectors));
       reconciler.reconcile(new IntentReconciler.DesiredState(intent, keys, new TreeSet<>()));
       var published = new ReplicationInputEvent.RecordsPublished(reconciler.published());
       store(running, running.node.on(published, now(), random));

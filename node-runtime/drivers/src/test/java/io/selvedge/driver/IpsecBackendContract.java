@@ -42,8 +42,8 @@ public abstract class IpsecBackendContract {
   protected static final LocalIkeKeyPair LEFT_KEY = newKey();
   protected static final LocalIkeKeyPair RIGHT_KEY = newKey();
   private static final IkeKey UNKNOWN_KEY = newKey().publicKey();
-  private static final SortedSet<Cidr> LEFT = cidrs("10.50.1.0/24", "100.71.0.1/32");
-  private static final SortedSet<Cidr> RIGHT = cidrs("10.50.2.0/24", "100.71.0.2/32");
+  protected static final SortedSet<Cidr> LEFT = cidrs("10.50.1.0/24", "100.71.0.1/32");
+  protected static final SortedSet<Cidr> RIGHT = cidrs("10.50.2.0/24", "100.71.0.2/32");
 
   /**
    * Returns the backend of the left node. Each node must have the first address of each of its

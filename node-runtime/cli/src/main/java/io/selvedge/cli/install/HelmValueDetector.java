@@ -139,10 +139,10 @@ final class HelmValueDetector {
     var planned = authorityNodes(values);
     var first = planned.getFirst();
     if (Collections.disjoint(installed, planned)
-        && !List.of("", values.text("cluster.restoreNode")).contains(first)
+        && !first.isEmpty()
         && installed.stream().anyMatch(node -> !facts.named("Node", node).isMissingNode())) {
       errors.add(
-          "the authority's keys are on %s, which cannot be replaced in one step: add the new nodes first (docs/how-to/high-availability.md), or pass --set cluster.restoreNode=%s and then restore a backup there"
+          "the authority's keys are on %s, which cannot be replaced in one step: add the new nodes first (docs/how-to/high-availability.md), or shut down the old hosts, delete their Nodes, and restore a backup on %s (docs/how-to/back-up-and-restore.md)"
               .formatted(String.join(", ", installed), first));
     }
     for (var added : planned) {

@@ -148,14 +148,18 @@ public abstract sealed class PodBackupCommand extends CliCommand {
         trap 'rm -rf $stage' EXIT
         rm -rf $stage && mkdir -p var/lib/selvedge etc/selvedge && mkdir -m 700 $stage
         tar -x -C $stage --exclude=authority/.database
-        [ -z "$own" ] || { rm -r $stage/etc/selvedge && cp -a etc/selvedge $stage/etc; }
-        previous=$(sed -n 's/.*\\bname = "\\?\\([^",]*\\).*/\\1/p' $config)
+        [ -z "$own" ] || { rm -r $stage/etc/selvedge && tar -c etc/selvedge | tar -x -C $stage; }
+        settings=$(<$config)
+        [[ $settings =~ name\\ =\\ \\"([^\\"]+) ]] || refuse "the backup's node.conf has no name"
+        previous=${BASH_REMATCH[1]}
         [[ $previous = "$node" || ,$nodes, != *,"$previous",* ]] ||
           refuse "the backup has the keys of $previous, whose Node still exists; shut down its host and delete the Node, or add --node $previous"
         [ $journal = lost -o "$previous" = "$node" ] ||
           refuse "the database is not empty, so this backup needs a Node named $previous; or use an empty database"
-        sed -i 's/\\bname = [^,]*,/name = "'$node'",/' $config
-        sed "s,/etc/selvedge\\|/$authority,/$stage&,g" $config >$stage/node.conf
+        settings=${settings/"${BASH_REMATCH[0]}"/name = \\"$node}
+        echo "$settings" >$config
+        settings=${settings//etc\\/selvedge/$stage/etc/selvedge}
+        echo "${settings//$authority/$stage/$authority}" >$stage/node.conf
         [ $journal = intact ] || selvedge authority import --config $stage/node.conf \\
           --node-uid "$uid" --revoked "$revoked" $stage/tmp/journal.jsonl.gz
         [ ! -d $authority/journal ] || mv $authority/journal $stage/$authority/journal.$EPOCHSECONDS
@@ -163,9 +167,13 @@ public abstract sealed class PodBackupCommand extends CliCommand {
         [ -n "$own" ] || rm -rf var/lib/selvedge/node/outbox
         mv $stage/$authority $authority
         mv $config $stage/etc/selvedge/restored.conf
-        cp -a $stage/etc/selvedge/. etc/selvedge
+        tar -c -C $stage etc/selvedge | tar -x
         sync -f etc/selvedge $authority
         mv etc/selvedge/{restored,node}.conf
+        # The IKE daemons of this host's previous role use other ports.
+        [ -n "$own" ] || for file in var/lib/selvedge/node/*/charon.pid; do
+          [ -e $file ] && pid=$(<$file) && [[ $(cat /proc/$pid/comm) = charon* ]] && kill $pid || true
+        done 2>/dev/null
         """;
 
     @Override

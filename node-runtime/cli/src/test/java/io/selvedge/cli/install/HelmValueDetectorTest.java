@@ -332,6 +332,6 @@ class HelmValueDetectorTest {
     assertThat(
             String.join(
                 "\n", cluster.plan("cluster: { name: new, connectorNode: cloud2 }").problems()))
-        .contains("cannot be renamed", "keys are on cloud1", "cluster.restoreNode=cloud2");
+        .contains("cannot be renamed", "keys are on cloud1", "restore a backup on cloud2");
   }
 }

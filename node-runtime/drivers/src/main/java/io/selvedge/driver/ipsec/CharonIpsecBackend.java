@@ -182,7 +182,9 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
           && !connection.initiator()
           && !connection.isToRemoteCluster()
           && !replaced.contains(connection.remoteId())) {
-        deferred.put(connection.remoteId(), connection);
+        deferred.put(
+            ViciLoadConnRequest.identity(connection.remoteId(), connection.remoteKey()),
+            connection);
       } else {
         add.add(each);
       }
@@ -201,7 +203,7 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
         try {
           if (connection != null) {
             load(connection, charon.esp());
-            deferred.remove(connection.remoteId());
+            deferred.remove(caller.group(1));
           }
         } catch (IOException failed) {
           LOG.warn("failed to load the connection to {}: {}", caller.group(1), failed.getMessage());

@@ -33,7 +33,9 @@ final class IkeSaParser {
     return new IkeSa(
         sa.number("uniqueid"),
         connection,
-        sa.text("remote-id", ""),
+        sa.text("remote-id", "%any").equals("%any")
+            ? "%any"
+            : connection.substring(0, Math.max(0, connection.lastIndexOf('-'))),
         state(sa.text("state", "")),
         "yes".equals(sa.text("initiator")),
         address(sa.text("local-host", "")),

@@ -4,6 +4,8 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.Digests;
+import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.TextFormatting;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -139,10 +141,19 @@ final class ViciLoadConnRequest {
     return REKEY_SECONDS + Math.floorMod(name.hashCode(), 1800);
   }
 
-  private static ViciMessage auth(String id, io.selvedge.model.IkeKey key) {
+  /**
+   * Returns the IKE identity of a node. It is a hash of the key instead of the name, so that a node
+   * that has missed the renaming of a connector can still connect. The identity retains any {@code
+   * CLUSTER} suffix, so that no cluster can claim the identity of another cluster's node.
+   */
+  static String identity(String name, IkeKey key) {
+    return Digests.shortHex(key.spki().hex()) + name.replaceFirst("[^@]*", "");
+  }
+
+  private static ViciMessage auth(String name, IkeKey key) {
     return ViciMessage.builder()
         .put("auth", "pubkey")
-        .put("id", id)
+        .put("id", identity(name, key))
         .listBytes("pubkeys", List.of(key.spki().toArray()))
         .build();
   }

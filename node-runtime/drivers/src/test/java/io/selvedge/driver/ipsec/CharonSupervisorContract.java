@@ -159,6 +159,18 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     }
   }
 
+  @Test
+  void acceptsAnInitiatorThatKnowsThisNodeByAnEarlierName() throws IOException {
+    var stale = connection("left", LEFT_KEY, "earlier", RIGHT_KEY.publicKey(), true, LEFT, RIGHT);
+    apply(left, LEFT_KEY.publicKey(), stale);
+    apply(
+        right,
+        RIGHT_KEY.publicKey(),
+        connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, RIGHT, LEFT));
+    left.initiate(stale);
+    untilAsserted(() -> assertThat(right.listSas()).anyMatch(sa -> !sa.children().isEmpty()));
+  }
+
   private static ViciMessage responderConnection(String name) {
     var auth = ViciMessage.builder().put("auth", "pubkey").put("id", name).build();
     var connection =

@@ -31,7 +31,7 @@ class IkeSaParserTest {
             .put("local-host", "10.9.0.1")
             .put("remote-host", "10.9.0.2")
             .put("remote-port", "4500")
-            .put("remote-id", "cloud1")
+            .put("remote-id", "0123456789abcdef")
             .put("initiator", "yes")
             .put("established", "12")
             .section("child-sas", children(CHILD, "INSTALLED", "10.50.1.0/24"))

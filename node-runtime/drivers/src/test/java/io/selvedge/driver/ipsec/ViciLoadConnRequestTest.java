@@ -8,6 +8,7 @@ import io.selvedge.jvici.ViciMessage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ClusterSetAdmission;
+import io.selvedge.model.Digests;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -33,8 +34,8 @@ class ViciLoadConnRequestTest {
     assertThat(message.texts("remote_addrs")).containsExactly("10.99.1.2", "fd00:0:0:0:0:0:0:2");
     assertThat(message.text("remote_port")).isEqualTo("1027");
     assertThat(message.text("unique")).isEqualTo("never");
-    assertThat(message.section("local").text("id")).isEqualTo("edge1");
-    assertThat(message.section("remote").text("id")).isEqualTo("cloud1");
+    assertThat(message.section("local").text("id")).isEqualTo(Digests.shortHex("00".repeat(91)));
+    assertThat(message.section("remote").text("id")).isEqualTo(Digests.shortHex("01".repeat(91)));
     var child = message.section("children").section(connection.child());
     assertThat(child.text("dpd_action")).isEqualTo("restart");
     assertThat(child.text("close_action")).isEqualTo("none");
