@@ -70,7 +70,7 @@ final class DatabaseErrors {
                   + " database, or run GRANT CREATE ON SCHEMA for the user")
               .formatted(server.user(), server);
       case "08001", "08006", "57P03" ->
-          "cannot connect to %s (%s): correct the host and port in the URL, or start the server"
+          "cannot connect to %s (%s): correct the host and port in the URL or the CA certificate, or start the server"
               .formatted(server, failed.getMessage());
       default -> "cannot use %s: %s".formatted(server, failed.getMessage());
     };

@@ -118,9 +118,9 @@ public final class JdbcFileStore {
       }
       return work.run(connection);
     } catch (SQLException failed) {
-      throw new IOException(DatabaseErrors.explain(settings, failed).getMessage(), failed);
+      throw new IOException(DatabaseErrors.explain(settings, failed).inTermsOfSecret(), failed);
     } catch (JournalException failed) {
-      throw new IOException(failed.getMessage(), failed);
+      throw new IOException(failed.inTermsOfSecret(), failed);
     }
   }
 }

@@ -31,4 +31,12 @@ public final class JournalException extends Exception {
   public boolean isInUse() {
     return inUse;
   }
+
+  /** Returns the message for users of Kubernetes, who have a Secret instead of the settings. */
+  public String inTermsOfSecret() {
+    return String.valueOf(getMessage())
+        .replace(JournalSettings.FIELD + ": ", "")
+        .replaceFirst("correct the user parameter .*", "correct the user or password in the Secret")
+        .replaceFirst("store the password in a file .*", "add the key password to the Secret");
+  }
 }

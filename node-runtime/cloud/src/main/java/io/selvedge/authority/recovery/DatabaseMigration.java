@@ -39,12 +39,16 @@ public record DatabaseMigration(Path directory, String fabric, String node) {
           JournalBackups.copy(
               h2, database, new CloudNodeCountCheck(fabric, node, new TreeSet<>(Set.of(node))));
         }
-      } catch (IOException | JournalException failed) {
-        // If other nodes use the database, H2 would be a second authority.
-        if (usesH2 && !(failed instanceof JournalException other && other.isInUse())) {
-          return failed.getMessage();
+      } catch (JournalException failed) {
+        if (failed.isInUse()) { // H2 would be a second authority.
+          throw new IOException(failed.inTermsOfSecret(), failed);
         }
-        throw new IOException(failed.getMessage(), failed);
+        return failed.inTermsOfSecret();
+      } catch (IOException failed) {
+        if (!usesH2) {
+          throw failed;
+        }
+        return failed.getMessage();
       }
       AtomicFile.writeSecret(directory.resolve(FileReplica.MARKER), node);
     }

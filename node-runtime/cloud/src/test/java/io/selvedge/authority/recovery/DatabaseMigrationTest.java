@@ -135,7 +135,9 @@ class DatabaseMigrationTest {
   @Test
   void keepsEmbeddedJournalUntilTheSecretIsRight() throws Exception {
     Files.delete(secret.resolve("password"));
-    assertThat(migration(first).run(secret)).contains("rejected the login").doesNotContain("wrong");
+    assertThat(migration(first).run(secret))
+        .contains("rejected the login", "in the Secret")
+        .doesNotContain("wrong");
     assertThat(AuthorityFiles.isShared(first)).isFalse();
 
     Files.writeString(secret.resolve("password"), database.password());
