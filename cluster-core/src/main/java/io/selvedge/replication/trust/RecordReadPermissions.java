@@ -6,6 +6,7 @@ import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ReplicationScope;
 import java.util.Collections;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -92,9 +93,9 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
    * Returns the authority nodes that the connectors' grants list, even if they were added later.
    */
   static Stream<RecordSubjectId> listedAuthorities(TrustedFabricView view) {
-    return Stream.ofNullable(view.fabricSettings())
+    return Optional.ofNullable(view.fabricSettings()).stream()
         .flatMap(settings -> settings.connectors().keySet().stream())
-        .flatMap(connector -> Stream.ofNullable(view.nodeGrant(connector)))
+        .flatMap(connector -> Optional.ofNullable(view.nodeGrant(connector)).stream())
         .flatMap(grant -> grant.backbone().stream());
   }
 
