@@ -28,6 +28,7 @@ public final class JdbcFileStore {
   private @Nullable Connection connection;
 
   /** The content of a file, or of a part that is appended to it. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   public record Chunk(String path, boolean appended, byte[] content) {}
 
   private interface Work<T> {

@@ -124,6 +124,8 @@ class AuthorityNodesInstallIT {
     assertThat(labeled("connector=agent")).isEqualTo("cloud1");
     assertThat(run(1, "upgrade --authority-node=cloud1,cloud2,cloud3"))
         .contains("cannot clear cluster.authorityNode");
+    assertThat(run(2, "rollback 1")).contains("key to the connector again");
+    assertThat(labeled("connector=agent")).isEqualTo("cloud1");
 
     cluster.kubectl("taint", "node", "cloud2", "node.kubernetes.io/unreachable:NoExecute");
     run(0, "upgrade --tag=next");

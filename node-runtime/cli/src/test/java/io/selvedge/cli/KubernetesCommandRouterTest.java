@@ -251,8 +251,7 @@ class KubernetesCommandRouterTest {
     // cloud2 takes over at the fifth request.
     var requests = directory.resolve("requests");
     program(
-        "ls",
-        "[ $POD = pod-cloud2 ] && echo >>%s && [ $(wc -l <%1$s) -ge 5 ]".formatted(requests));
+        "ls", "[ $POD = pod-cloud2 ] && echo >>%s && [ $(wc -l <%1$s) -ge 5 ]".formatted(requests));
     assertThat(run("invite edge9"))
         .isEqualTo(
             new Result(

@@ -25,7 +25,9 @@ final class RunbookPage {
     var lines = new ArrayList<String>();
     boolean inside = false;
     boolean code = false;
-    for (var line : Files.readAllLines(PAGE)) {
+    var text =
+        Files.readString(PAGE) + Files.readString(PAGE.resolveSibling("replace-authority-key.md"));
+    for (var line : text.lines().toList()) {
       if (!code && line.startsWith("#")) {
         inside = line.replaceFirst("#+ ", "").equals(section);
       } else if (line.strip().startsWith("```")) {

@@ -107,7 +107,7 @@ class RunbooksTest {
     for (var node : cloud) {
       Files.delete(hostPath(node, "/etc/selvedge/enrollment/authority.key"));
     }
-    runSection("Replace a lost or stolen authority key");
+    runSection("Without Kubernetes");
     assertThat(granted("cloud1")).as("grants under a new authority key").isEqualTo(granted);
     assertNodesAcceptNewManifest();
     for (var edge : EDGES) {

@@ -101,8 +101,7 @@ final class ActiveRole {
 
   private void confirmWhileOwner(AuthorityFiles files) {
     try {
-      while (mayBeOwner(files)) {
-        confirmedAt = System.nanoTime();
+      while (confirm(files)) {
         Thread.sleep(CHECK_INTERVAL);
       }
     } catch (InterruptedException _) {
@@ -110,12 +109,18 @@ final class ActiveRole {
     }
   }
 
-  /** The operator needs no database, so an outage does not end the role. */
-  private static boolean mayBeOwner(AuthorityFiles files) {
+  /** Returns false if another node has the role. The operator continues during an outage. */
+  private boolean confirm(AuthorityFiles files) {
     try {
-      return files.store().isOwner();
+      if (!files.store().isOwner()) {
+        return false;
+      }
     } catch (IOException _) {
-      return true;
+      if (!isConfirmed()) {
+        return true;
+      }
     }
+    confirmedAt = System.nanoTime();
+    return true;
   }
 }

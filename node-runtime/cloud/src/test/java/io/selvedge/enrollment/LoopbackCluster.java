@@ -69,7 +69,6 @@ public final class LoopbackCluster implements AutoCloseable {
     this.directory = enrolled.directory();
     this.clock = clock;
     records.addAll(enrolled.records());
-    var node = directory.resolve("cloud1");
     enrollment =
         new NodeEnrollmentAdmin(
             new AuthorityDirectory(directory.resolve("authority")),

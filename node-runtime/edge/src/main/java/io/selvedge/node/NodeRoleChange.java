@@ -58,7 +58,7 @@ final class NodeRoleChange {
 
   private static List<NodeRole> componentsOf(NodeGrant grant) {
     return Stream.of(NodeRole.CLOUD, NodeRole.CONNECTOR, NodeRole.EDGE)
-        .filter(grant.roles()::contains)
+        .filter(role -> grant.roles().contains(role))
         .toList();
   }
 }

@@ -3,7 +3,6 @@
 package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.kube.ProgressPoller;
@@ -296,7 +295,6 @@ final class HelmReleaseSteps implements AutoCloseable {
               List.of()));
     }
     print("running Helm with the chart " + chart.appVersion());
-    var before = cluster.readProgress().fabric();
     try {
       helm.deploy(
           chart,
@@ -309,7 +307,7 @@ final class HelmReleaseSteps implements AutoCloseable {
       requireHooksPassed(cluster.readProgress());
       throw failed;
     }
-    labelAuthorityNodes(before);
+    labelAuthorityNodes();
   }
 
   /** Runs the pods that test the images and the database, before an installation changes Nodes. */
@@ -353,11 +351,12 @@ final class HelmReleaseSteps implements AutoCloseable {
     }
   }
 
-  /** Changes the roles of the Nodes that Helm has added to or removed from the authority. */
-  private void labelAuthorityNodes(JsonNode previousFabric) throws IOException {
+  /** Gives the role of an authority to exactly the Nodes that the Fabric lists. */
+  private void labelAuthorityNodes() throws IOException {
     var facts = cluster.readProgress();
     var current = AgentPodClient.authorityNodes(facts.fabric());
-    var previous = AgentPodClient.authorityNodes(previousFabric);
+    boolean isSeparate =
+        facts.fabric().at("/metadata/annotations").has("selvedge.io/authority-node");
     var connectors = facts.fabric().at("/spec/connectors").findValuesAsText("node");
     for (var node : facts.nodes()) {
       var name = KubeObjects.name(node);
@@ -368,7 +367,9 @@ final class HelmReleaseSteps implements AutoCloseable {
         if (!labels.has(key) || labels.path(key).asText().equals(NodeManifestParser.AS_AGENT)) {
           label(name, key, "");
         }
-      } else if (previous.contains(name) && labels.has(key)) {
+      } else if (labels.has(key)
+          && (!isConnector
+              || (isSeparate && !labels.path(key).asText().equals(NodeManifestParser.AS_AGENT)))) {
         if (!isConnector && facts.fabric().path("spec").has("cloudCNI")) {
           label(name, NodeManifestParser.CLOUD_AGENT, "");
         }
@@ -478,9 +479,8 @@ final class HelmReleaseSteps implements AutoCloseable {
 
   void rollBack(int revision) throws IOException, InterruptedException {
     recoverRelease();
-    var before = cluster.readProgress().fabric();
     helm.rollBack(revision, this::renewLease);
-    labelAuthorityNodes(before);
+    labelAuthorityNodes();
   }
 
   InstallProgress await(IoSupplier<InstallProgress> source) throws InterruptedException {

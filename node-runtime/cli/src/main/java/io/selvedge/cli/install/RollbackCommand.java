@@ -32,6 +32,13 @@ public final class RollbackCommand extends CliCommand {
       var release = session.readRelease();
       var cluster = session.cluster();
       var target = release.rollbackTarget(revision, cluster.readProvenImage());
+      var installed = cluster.readProgress().fabric();
+      if (installed.at("/metadata/annotations").has("selvedge.io/authority-node")
+          && target.values().at("/cluster/authorityNode").asText().isEmpty()) {
+        throw CommandException.usage(
+            "Helm revision %d would give the authority's key to the connector again; repair the release with 'selvedge upgrade'"
+                .formatted(target.number()));
+      }
       var change =
           "rollback to Helm revision %d (%s)".formatted(target.number(), target.agentImage());
       if (options.dryRun.isSet()) {

@@ -79,7 +79,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
         cd /
         trap 'rm -f tmp/journal.jsonl.gz' EXIT
         selvedge authority export tmp/journal.jsonl.gz >&2
-        tar -c --warning=no-file-changed --exclude=authority/journal \\
+        tar -c --warning=no-file-changed --exclude=authority/{journal,.database} \\
           tmp/journal.jsonl.gz etc/selvedge var/lib/selvedge/authority || [ $? = 1 ]
         """;
 

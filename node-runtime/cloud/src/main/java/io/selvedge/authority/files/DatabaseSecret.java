@@ -38,7 +38,7 @@ public record DatabaseSecret(Path directory) {
     } catch (URISyntaxException _) {
       uri = URI.create(""); // The exception would reveal the password.
     }
-    var user = (Objects.toString(uri.getUserInfo(), "")).split(":", 2);
+    var user = Objects.toString(uri.getUserInfo(), "").split(":", 2);
     var name = read(mounted, "username", user[0]);
     if (uri.getHost() == null
         || !String.valueOf(uri.getScheme()).matches("postgres(ql)?")
@@ -75,7 +75,8 @@ public record DatabaseSecret(Path directory) {
       return JournalSettings.parse(url, directory.resolve(PASSWORD).toString(), directory);
     } catch (IllegalArgumentException invalid) {
       throw new IOException(
-          invalid.getMessage().replace(JournalSettings.FIELD, "the uri in the database's Secret"),
+          String.valueOf(invalid.getMessage())
+              .replace(JournalSettings.FIELD, "the uri in the database's Secret"),
           invalid);
     }
   }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the authority directory of a stopped authority to PostgreSQL, and moves its H2 journal
- * there. An interrupted migration continues when it runs again.
+ * there. The H2 journal stays in use until the copy is complete.
  */
 public record DatabaseMigration(Path directory, String fabric, String node) {
   /**
