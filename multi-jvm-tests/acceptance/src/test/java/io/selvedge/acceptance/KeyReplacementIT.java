@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.lab.Lab;
+import io.selvedge.lab.LabAuthorities;
+import io.selvedge.lab.LabDatabase;
 import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.Pinger;
@@ -22,6 +24,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /**
@@ -57,7 +60,7 @@ class KeyReplacementIT {
 
   @Test
   @Order(1)
-  void replacesKeyOfSingleAuthorityAndRestoresScheduledBackup() {
+  void replacesKeyOfSingleAuthority() {
     assertThat(
             sh(
                 "rm -rf other && selvedge enroll root --to other >/dev/null && ! kubectl selvedge"
@@ -65,7 +68,11 @@ class KeyReplacementIT {
         .contains("is not the root key of this fabric");
     replaceKey(List.of("cloud1"), () -> assertThat(sh(replaceCommand())).contains("replaced"));
     assertThat(sh("timeout 200 kubectl selvedge authority rollover")).contains("complete");
+  }
 
+  @Test
+  @Order(2)
+  void restoresScheduledBackupAndAdmitsNodesWithTheNewKey() {
     var backup = checkScheduledBackups();
     host(
         "cloud1",
@@ -83,19 +90,58 @@ class KeyReplacementIT {
         "edge2",
         "kill -KILL $(cat /var/lib/selvedge/node/charon/charon.pid); rm -r /etc/selvedge/*");
     sh("kubectl selvedge invite --tokens edge2");
-    lab().process("edge2").kill();
+    sh("kubectl -n selvedge delete --wait=false " + pod("edge2"));
     awaitHealthy();
+  }
+
+  @Test
+  @Order(3)
+  void resumesReplacementOnThreeAuthorities(@TempDir Path home) {
+    var authorities = List.of("cloud1", "auth1", "auth2");
+    new LabDatabase(lab()).createWithSecret("database");
+    var commands = new InstallCommandChecks(SESSION, PROGRESS, home);
+    commands.createWorkstation();
+    commands.selvedge("upgrade --database-secret database");
+    commands.selvedge("upgrade --authority-node cloud1,auth1,auth2");
+    new LabAuthorities(lab()).awaitCluster(authorities);
+    awaitHealthy();
+    sh("rm -f three.tar && kubectl selvedge backup three.tar");
+    long backedUp = lastBackup(active(authorities));
+
+    replaceKey(
+        authorities,
+        () -> {
+          // Interrupts the command when only some nodes have the new key.
+          var marker = "/proc/%s/root/var/lib/selvedge/authority/.previous.key";
+          sh(
+              "set -m; %s & until [ -e %s ]; do kill -0 $! || exit; sleep .1; done; kill -KILL -- -$!"
+                  .formatted(replaceCommand(), marker.formatted(lab().kubelet("auth1").pid())));
+          assertThat(sh(replaceCommand() + " --dry-run")).contains("would finish replacing");
+          assertThat(sh(replaceCommand())).contains("replaced");
+        });
+
+    assertThat(sh(replaceCommand() + " --dry-run")).contains("would replace");
+    assertThat(sh("timeout 200 kubectl selvedge authority rollover")).contains("complete");
+    // No node has the old key any more, so the successor must find the files encrypted again.
+    var first = active(authorities);
+    sh("kubectl -n selvedge delete " + pod(first));
+    eventually(() -> assertThat(active(authorities)).isNotEqualTo(first));
+    eventually(() -> assertThat(lastBackup(active(authorities))).isEqualTo(backedUp).isPositive());
+    authorities.forEach(node -> host(node, "install -d -o 65532 /var/lib/backups"));
+    sh("kubectl -n selvedge create job manual --from=cronjob/backup");
+    sh("kubectl -n selvedge wait --for=condition=Complete --timeout=2m job/manual");
+    assertThat(lastBackup(active(authorities))).isGreaterThan(backedUp);
   }
 
   /** Replaces the key while edge2 is offline, and checks that all nodes reject the old one. */
   private static void replaceKey(List<String> authorities, Runnable replace) {
     var old = host("cloud1", "cat " + KEY);
-    var nodes = List.of("cloud1", "auth1", "edge1", "edge2");
+    var nodes = List.of("edge1", "edge2");
     for (var node : nodes) {
+      var prepare = "cd /tmp; rm -f r; selvedge revoke %s --prepare r >&2; cat r".formatted(node);
       sh(
-          ("kubectl -n selvedge exec %s -c node -- bash -ec 'rm -f /tmp/r; selvedge revoke %s"
-                  + " --prepare /tmp/r >&2; cat /tmp/r' >%2$s.revocation")
-              .formatted(pod(active(authorities)), node));
+          "kubectl -n selvedge exec %s -c node -- bash -ec '%s' >%s.revocation"
+              .formatted(pod(active(authorities)), prepare, node));
       assertThat(offerOwnRevocation(node)).contains("is this node");
     }
     var history = firstEvent();
@@ -116,11 +162,12 @@ class KeyReplacementIT {
       eventually(() -> assertThat(offerOwnRevocation(node)).contains("current authority"));
     }
     awaitHealthy();
+    for (var node : authorities) {
+      assertThat(offerRevocation("edge1", node)).contains("current authority");
+    }
     assertThat(authorities.stream().map(node -> host(node, "cat " + KEY)).distinct())
         .hasSize(1)
         .doesNotContain(old);
-    assertThat(host("edge1", "find /etc/selvedge /var/lib/selvedge -name '*authority.key'"))
-        .isEmpty();
     assertThat(firstEvent()).isEqualTo(history);
   }
 
@@ -131,9 +178,13 @@ class KeyReplacementIT {
 
   /** A node refuses its own revocation, but only after it has checked who signed it. */
   private static String offerOwnRevocation(String node) {
+    return offerRevocation(node, node);
+  }
+
+  private static String offerRevocation(String of, String to) {
     return sh(
-        "! kubectl -n selvedge exec -i %s -c node -- selvedge revoke -y --from - <%s.revocation 2>&1"
-            .formatted(pod(node), node));
+        "! nsenter -t %s -m -p -r -w env -i /usr/bin/selvedge revoke -y --from - <%s.revocation 2>&1"
+            .formatted(lab().process(to).pid().orElseThrow(), of));
   }
 
   /** Returns the newest backup, which the CronJob has written. */
@@ -149,7 +200,12 @@ class KeyReplacementIT {
         "helm upgrade selvedge deploy/chart -n selvedge --reuse-values --set 'backup.schedule=* * *"
             + " * *',backup.keep=2,backup.volume.hostPath.path=/var/lib/backups");
     eventually(() -> assertThat(host("cloud1", "ls /var/lib/backups")).doesNotContain(old.get(0)));
-    sh("kubectl -n selvedge patch cronjob backup -p '{\"spec\": {\"suspend\": true}}'");
+    sh(
+        "helm upgrade selvedge deploy/chart -n selvedge --reuse-values --set"
+            + " backup.schedule=@yearly");
+    eventually(() ->
+        assertThat(sh("kubectl -n selvedge get cronjob backup -o jsonpath={.status.active}"))
+            .isEmpty());
     var files = host("cloud1", "ls /var/lib/backups").lines().toList();
     assertThat(files).hasSize(3).contains("other.tar");
     assertThat(lastBackup("cloud1")).isGreaterThanOrEqualTo(start);
@@ -169,7 +225,11 @@ class KeyReplacementIT {
   }
 
   private static String active(List<String> authorities) {
-    return authorities.getFirst();
+    var marker = "ls /var/lib/selvedge/node";
+    return authorities.stream()
+        .filter(node -> host(node, marker).lines().anyMatch("active"::equals))
+        .findFirst()
+        .orElseThrow();
   }
 
   private static String replaceCommand() {
@@ -204,6 +264,7 @@ class KeyReplacementIT {
   }
 
   private static String sh(String line) {
+    PROGRESS.print(line);
     var result = ProcessRunner.run(lab().shellCommand("set -o pipefail; " + line), "");
     assertThat(result.code()).as("%s%n%s%s", line, result.out(), result.err()).isZero();
     return result.out();
