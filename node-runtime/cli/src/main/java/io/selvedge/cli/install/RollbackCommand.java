@@ -4,6 +4,7 @@ package io.selvedge.cli.install;
 
 import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CliCommand;
+import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
