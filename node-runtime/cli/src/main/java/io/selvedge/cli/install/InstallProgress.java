@@ -89,7 +89,7 @@ record InstallProgress(
   static RolloutStatus rolloutStatus(KubernetesClusterFacts facts) {
     var failing =
         authorityPods(facts).stream().filter(pod -> isFailing(pod) && !pod.lacksKeys()).toList();
-    long running = authorityPods(facts).size() - failing.size();
+    long running = (long) authorityPods(facts).size() - failing.size();
     if (!failing.isEmpty() && running * 2 <= AgentPodClient.authorityNodes(facts.fabric()).size()) {
       // Without a majority of these pods, no operator reports that the rollout has stopped.
       var pod = failing.getFirst();
