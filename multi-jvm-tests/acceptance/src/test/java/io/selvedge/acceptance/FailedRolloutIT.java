@@ -43,6 +43,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("large-lab")
 @ExtendWith(FixtureResetExtension.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@SuppressWarnings("InlineFormatString") // the long templates have names
 class FailedRolloutIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final boolean KEEP = Boolean.getBoolean("lab.keep");

@@ -28,6 +28,7 @@ import java.util.stream.LongStream;
  * Changes Communities and lets new hosts join, continually and regardless of faults. The hosts get
  * their keys with a token, as an agent pod does, but start no agent.
  */
+@SuppressWarnings("InlineFormatString") // the long templates have names
 final class FleetChanges implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration CHANGE_INTERVAL = Duration.ofSeconds(2);

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("large-lab")
 @ExtendWith(FixtureResetExtension.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@SuppressWarnings("InlineFormatString") // the long templates have names
 class HighAvailabilityIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final boolean KEEP = Boolean.getBoolean("lab.keep");

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Tag("kubernetes")
 @ResourceLock("large-lab")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@SuppressWarnings("InlineFormatString") // the long templates have names
 class KeyReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);

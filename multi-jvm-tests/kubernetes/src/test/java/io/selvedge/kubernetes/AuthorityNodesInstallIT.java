@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * kubelets are fakes, which run only the hook's check of the layout.
  */
 @Tag("kubernetes")
+@SuppressWarnings("InlineFormatString") // the long templates have names
 class AuthorityNodesInstallIT {
   /** Only checks that a control plane can run on this host. The tests start their own. */
   @RegisterExtension
