@@ -43,7 +43,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("large-lab")
 @ExtendWith(FixtureResetExtension.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@SuppressWarnings("InlineFormatString") // the long templates have names
 class FailedRolloutIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final boolean KEEP = Boolean.getBoolean("lab.keep");
@@ -317,9 +316,9 @@ class FailedRolloutIT {
 
   private static void awaitReady(String node) {
     var ready =
-        "kubectl -n selvedge get pods -l selvedge.io/placement --field-selector spec.nodeName=%s"
-            + " -o jsonpath={..containerStatuses[0].ready}";
-    eventually(() -> assertThat(sh(ready.formatted(node))).as(node).isEqualTo("true"));
+        "kubectl -n selvedge get pods -l selvedge.io/placement -o"
+            + " jsonpath={..containerStatuses[0].ready} --field-selector spec.nodeName=";
+    eventually(() -> assertThat(sh(ready + node)).as(node).isEqualTo("true"));
   }
 
   private static Map<String, String> changedSince(Map<String, String> before) {

@@ -28,7 +28,6 @@ import java.util.stream.LongStream;
  * Changes Communities and lets new hosts join, continually and regardless of faults. The hosts get
  * their keys with a token, as an agent pod does, but start no agent.
  */
-@SuppressWarnings("InlineFormatString") // the long templates have names
 final class FleetChanges implements AutoCloseable {
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final Duration CHANGE_INTERVAL = Duration.ofSeconds(2);
@@ -37,19 +36,6 @@ final class FleetChanges implements AutoCloseable {
   private static final int HISTORY_LIMIT = 10_000;
   private static final String PREFIX = "changing-";
   private static final Pattern ADDRESS = Pattern.compile("fabric address: ([0-9.]+)");
-  private static final String JOIN =
-      """
-      set -e
-      kubectl apply -f - <<END
-      apiVersion: v1
-      kind: Node
-      metadata: { name: %1$s, labels: { node-role.kubernetes.io/edge: "" } }
-      END
-      kubectl -n selvedge create token agent --audience selvedge.io/beijing --bound-object-kind Node --bound-object-name %1$s >%2$s
-      entrance=$(kubectl -n selvedge get configmap entrance -o jsonpath={.data.entrance})
-      ip netns exec %3$s %4$s
-      """;
-
   private final Lab lab;
   private final InstallCommandChecks commands;
   private final Instant start = Instant.now();
@@ -122,7 +108,18 @@ final class FleetChanges implements AutoCloseable {
     var token = commands.home().resolve(name + ".token");
     var join = "join $entrance --token-file %s --folder %s/enrollment".formatted(token, name);
     var script =
-        JOIN.formatted(name, token, lab.netns("box-plant-a").name(), commands.commandLine(join));
+        """
+        set -e
+        kubectl apply -f - <<END
+        apiVersion: v1
+        kind: Node
+        metadata: { name: %1$s, labels: { node-role.kubernetes.io/edge: "" } }
+        END
+        kubectl -n selvedge create token agent --audience selvedge.io/beijing --bound-object-kind Node --bound-object-name %1$s >%2$s
+        entrance=$(kubectl -n selvedge get configmap entrance -o jsonpath={.data.entrance})
+        ip netns exec %3$s %4$s
+        """
+            .formatted(name, token, lab.netns("box-plant-a").name(), commands.commandLine(join));
     var result = ProcessRunner.run(lab.shellCommand(script), "");
     var address = ADDRESS.matcher(result.out());
     if (result.code() != 0 || !address.find()) {

@@ -44,7 +44,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @ResourceLock("large-lab")
 @ExtendWith(FixtureResetExtension.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@SuppressWarnings("InlineFormatString") // the long templates have names
 class HighAvailabilityIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final boolean KEEP = Boolean.getBoolean("lab.keep");
@@ -53,16 +52,6 @@ class HighAvailabilityIT {
   private static final NetworkPartition OFFLINE = NetworkPartition.of("plant-c", null);
   private static final String CLOUD_PODS =
       "kubectl -n selvedge get pods -l app.kubernetes.io/component=cloud ";
-
-  /** Runs the console, uses its link, and prints its list of nodes whenever a line is read. */
-  private static final String CONSOLE =
-      """
-      %s >link & command=$!
-      trap 'kill $command' EXIT
-      until url=$(grep -o 'http://[^ ]*' link); do kill -0 $command || exit; sleep 1; done
-      session=$(curl -fsS -c cookies -o /dev/null -w '%%{redirect_url}' "$url")
-      while read -r; do echo $(curl -sS -m 60 -b cookies "${url%%/login*}/api/${session#*session=}/nodes?q=edge1" 2>&1); done
-      """;
 
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
   private static final LabLifecycleManager SESSION = LabLifecycleManager.of("ha", PROGRESS);
@@ -232,7 +221,16 @@ class HighAvailabilityIT {
   void commandsAndConsoleFollowTheActiveNode() throws Exception {
     withThreeAuthorities(changes -> {
       var victim = authorities().awaitCluster(AUTHORITIES);
-      var script = CONSOLE.formatted(commands().commandLine("console --no-browser"));
+      // Runs the console, uses its link, and prints its list of nodes whenever a line is read.
+      var script =
+          """
+          %s >link & command=$!
+          trap 'kill $command' EXIT
+          until url=$(grep -o 'http://[^ ]*' link); do kill -0 $command || exit; sleep 1; done
+          session=$(curl -fsS -c cookies -o /dev/null -w '%%{redirect_url}' "$url")
+          while read -r; do echo $(curl -sS -m 60 -b cookies "${url%%/login*}/api/${session#*session=}/nodes?q=edge1" 2>&1); done
+          """
+              .formatted(commands().commandLine("console --no-browser"));
       var console =
           new ProcessBuilder(lab().shellCommand(script))
               .redirectError(ProcessBuilder.Redirect.DISCARD)

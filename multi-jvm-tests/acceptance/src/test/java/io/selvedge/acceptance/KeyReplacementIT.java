@@ -34,7 +34,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 @Tag("kubernetes")
 @ResourceLock("large-lab")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@SuppressWarnings("InlineFormatString") // the long templates have names
 class KeyReplacementIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final ProgressPrinter PROGRESS = new ProgressPrinter(System.out);
@@ -113,10 +112,12 @@ class KeyReplacementIT {
         authorities,
         () -> {
           // Interrupts the command when only some nodes have the new key.
-          var marker = "/proc/%s/root/var/lib/selvedge/authority/.previous.key";
+          var marker =
+              "/proc/%s/root/var/lib/selvedge/authority/.previous.key"
+                  .formatted(lab().kubelet("auth1").pid());
           sh(
               "set -m; %s & until [ -e %s ]; do kill -0 $! || exit; sleep .1; done; kill -KILL -- -$!"
-                  .formatted(replaceCommand(), marker.formatted(lab().kubelet("auth1").pid())));
+                  .formatted(replaceCommand(), marker));
           assertThat(sh(replaceCommand() + " --dry-run")).contains("would finish replacing");
           assertThat(sh(replaceCommand())).contains("replaced");
         });

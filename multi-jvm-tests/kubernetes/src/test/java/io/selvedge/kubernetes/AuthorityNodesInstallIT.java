@@ -37,19 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
  * kubelets are fakes, which run only the hook's check of the layout.
  */
 @Tag("kubernetes")
-@SuppressWarnings("InlineFormatString") // the long templates have names
 class AuthorityNodesInstallIT {
   /** Only checks that a control plane can run on this host. The tests start their own. */
   @RegisterExtension
   static final BeforeAllCallback KUBERNETES = KubernetesServer.availabilityCheck();
-
-  private static final String NODE =
-      """
-      apiVersion: v1
-      kind: Node
-      metadata: { name: %s, labels: { kubernetes.io/os: linux } }
-      status: { allocatable: { cpu: "4", memory: 8Gi, pods: "100" } }
-      """;
 
   private static final String INSTALL =
       "install --registry=registry.example --name=beijing --connector=cloud1 --edges= --cni=flannel"
@@ -70,7 +61,14 @@ class AuthorityNodesInstallIT {
 
   AuthorityNodesInstallIT() throws Exception {
     for (var node : List.of("cloud1", "cloud2", "cloud3", "cloud4", "cloud5")) {
-      cluster.apply(NODE.formatted(node));
+      cluster.apply(
+          """
+          apiVersion: v1
+          kind: Node
+          metadata: { name: %s, labels: { kubernetes.io/os: linux } }
+          status: { allocatable: { cpu: "4", memory: 8Gi, pods: "100" } }
+          """
+              .formatted(node));
     }
   }
 

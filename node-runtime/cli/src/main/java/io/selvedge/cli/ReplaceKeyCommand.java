@@ -20,6 +20,7 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.file.SecretFile;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Payload.TrustBundle;
 import io.selvedge.model.TextFormatting;
@@ -79,7 +80,7 @@ final class ReplaceKeyCommand extends CliCommand {
     try (var client = cluster.connect()) {
       var pods = new AgentPodClient(client);
       var fabric = pods.fabric();
-      var nodes = AgentPodClient.authorityNodes(fabric);
+      var nodes = KubeObjects.authorityNodes(fabric);
       var before = new ArrayList<Pod>();
       var bundles = new ArrayList<SignedRecord>();
       boolean resumes = false;

@@ -6,6 +6,8 @@ import io.selvedge.authority.files.AuthorityFiles;
 import io.selvedge.failure.FailureReporter;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -36,6 +38,16 @@ final class ActiveRole {
   void setElected(boolean now) {
     elected = now;
     changes.release();
+  }
+
+  /**
+   * Applies the rule of the split brain resolver, for which the lowest address breaks a tie.
+   *
+   * @param reachable whether this node reaches each member, in the order of their addresses
+   */
+  static boolean isMinority(List<Boolean> reachable) {
+    int lead = 2 * Collections.frequency(reachable, false) - reachable.size();
+    return lead > 0 || (lead == 0 && reachable.indexOf(false) == 0);
   }
 
   /** Returns false after a pause of the process, until the database has confirmed the role. */

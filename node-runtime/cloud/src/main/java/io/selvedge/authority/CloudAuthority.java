@@ -63,7 +63,6 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -386,19 +385,16 @@ public final class CloudAuthority implements EmbeddedAuthority {
         .anyMatch(each -> each.node().equals(node) && !each.state().equals("Up"));
   }
 
-  /** Applies the rule of the split brain resolver, for which the lowest address breaks a tie. */
   private boolean isOutvoted() {
     if (cluster == null) {
       return false;
     }
     var detector = cluster.failureDetector();
-    var lost =
+    return ActiveRole.isMinority(
         StreamSupport.stream(cluster.state().getMembers().spliterator(), false)
             .filter(member -> member.status().equals(MemberStatus.up()))
-            .map(member -> !detector.isAvailable(member.address()))
-            .toList();
-    int lead = 2 * Collections.frequency(lost, true) - lost.size();
-    return lead > 0 || (lead == 0 && lost.indexOf(true) == 0);
+            .map(member -> detector.isAvailable(member.address()))
+            .toList());
   }
 
   private List<InMemoryAuthorityStatus.Authority> authorities() {

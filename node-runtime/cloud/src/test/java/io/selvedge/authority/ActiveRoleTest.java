@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -46,6 +47,23 @@ class ActiveRoleTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir private Path temp;
+
+  @Test
+  void exactlyOneSideOfAPartitionIsTheMinority() {
+    for (int size = 1; size <= 5; size++) {
+      for (int members = 0; members < 1 << size; members++) {
+        assertThat(ActiveRole.isMinority(side(size, members)))
+            .isNotEqualTo(ActiveRole.isMinority(side(size, ~members)));
+      }
+    }
+    assertThat(ActiveRole.isMinority(List.of(true, false, false))).isTrue();
+    assertThat(ActiveRole.isMinority(List.of(true, false))).isFalse();
+    assertThat(ActiveRole.isMinority(List.of())).isFalse();
+  }
+
+  private static List<Boolean> side(int size, int members) {
+    return IntStream.range(0, size).mapToObj(index -> (members >> index & 1) == 1).toList();
+  }
 
   @Test
   void appliesChangesOnlyBetweenItsElectionAndAnotherNodesClaim() throws Exception {

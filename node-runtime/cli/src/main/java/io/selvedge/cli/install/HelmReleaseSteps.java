@@ -354,7 +354,7 @@ final class HelmReleaseSteps implements AutoCloseable {
   /** Gives the role of an authority to exactly the Nodes that the Fabric lists. */
   private void labelAuthorityNodes() throws IOException {
     var facts = cluster.readProgress();
-    var current = AgentPodClient.authorityNodes(facts.fabric());
+    var current = KubeObjects.authorityNodes(facts.fabric());
     boolean isSeparate =
         facts.fabric().at("/metadata/annotations").has("selvedge.io/authority-node");
     var connectors = facts.fabric().at("/spec/connectors").findValuesAsText("node");

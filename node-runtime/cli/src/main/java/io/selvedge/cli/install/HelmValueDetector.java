@@ -4,7 +4,6 @@ package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -135,7 +134,7 @@ final class HelmValueDetector {
     var installed =
         fabric.isMissingNode()
             ? List.of(record.path("node").asText().split(",", -1))
-            : AgentPodClient.authorityNodes(fabric);
+            : KubeObjects.authorityNodes(fabric);
     var planned = authorityNodes(values);
     var first = planned.getFirst();
     if (Collections.disjoint(installed, planned)

@@ -3,7 +3,6 @@
 package io.selvedge.cli.install;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
@@ -90,7 +89,7 @@ record InstallProgress(
     var failing =
         authorityPods(facts).stream().filter(pod -> isFailing(pod) && !pod.lacksKeys()).toList();
     long running = (long) authorityPods(facts).size() - failing.size();
-    if (!failing.isEmpty() && running * 2 <= AgentPodClient.authorityNodes(facts.fabric()).size()) {
+    if (!failing.isEmpty() && running * 2 <= KubeObjects.authorityNodes(facts.fabric()).size()) {
       // Without a majority of these pods, no operator reports that the rollout has stopped.
       var pod = failing.getFirst();
       return new RolloutStatus(
@@ -103,12 +102,29 @@ record InstallProgress(
         facts.fabric().at("/metadata/generation").asLong()
             + "/"
             + facts.named("DaemonSet", "cloud").at("/metadata/generation").asLong();
-    return operator.path("observed").asText().equals(generations)
+    if (!operator.path("observed").asText().equals(generations)) {
+      return new RolloutStatus(
+          RolloutPhase.UPDATING, "waiting for the operator to observe the release");
+    }
+    var phase = RolloutPhase.valueOf(operator.path("phase").asText("UPDATING"));
+    var unstarted = unstartedAuthorities(facts);
+    return phase == RolloutPhase.COMPLETE && !unstarted.isEmpty()
         ? new RolloutStatus(
-            RolloutPhase.valueOf(operator.path("phase").asText("UPDATING")),
-            operator.path("state").asText())
-        : new RolloutStatus(
-            RolloutPhase.UPDATING, "waiting for the operator to observe the release");
+            RolloutPhase.UPDATING,
+            "waiting for the authority's pod on " + KubernetesClusterFacts.summarize(unstarted))
+        : new RolloutStatus(phase, operator.path("state").asText());
+  }
+
+  /** The operator does not wait for these pods, because a Node gets its label after the release. */
+  private static List<String> unstartedAuthorities(KubernetesClusterFacts facts) {
+    var nodes = new ArrayList<>(KubeObjects.authorityNodes(facts.fabric()));
+    nodes.removeIf(node ->
+        facts.named("Node", node).isMissingNode()
+            || PreflightChecks.isOffline(facts.named("Node", node)));
+    authorityPods(facts).stream()
+        .filter(pod -> pod.phase() == AgentPod.Phase.RUNNING)
+        .forEach(pod -> nodes.remove(pod.node()));
+    return nodes;
   }
 
   static List<String> operatorNotes(KubernetesClusterFacts facts) {
@@ -269,7 +285,7 @@ record InstallProgress(
 
   /** Returns the pods on the online authority nodes that are not being deleted. */
   static List<AgentPod> authorityPods(KubernetesClusterFacts facts) {
-    var nodes = AgentPodClient.authorityNodes(facts.fabric());
+    var nodes = KubeObjects.authorityNodes(facts.fabric());
     return facts.all("Pod").stream()
         .map(AgentPod::of)
         .filter(pod -> pod.component().equals("cloud") && nodes.contains(pod.node()))

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.install;
 
-import io.selvedge.cli.kube.AgentPodClient;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.intent.KubeObjects;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -54,7 +54,7 @@ public final class RollbackCommand extends CliCommand {
       }
       // The operator runs in this pod, and so cannot replace it if it crashes or hangs.
       var facts = cluster.readProgress();
-      boolean isAlone = AgentPodClient.authorityNodes(facts.fabric()).size() == 1;
+      boolean isAlone = KubeObjects.authorityNodes(facts.fabric()).size() == 1;
       for (var pod : InstallProgress.authorityPods(facts)) {
         if (!pod.ready() && (isAlone || InstallProgress.isOutdated(pod, facts))) {
           cluster.delete(InstallKubernetesClient.NAMESPACED + "pods/" + pod.name());

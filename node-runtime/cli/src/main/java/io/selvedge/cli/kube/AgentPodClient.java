@@ -142,7 +142,7 @@ public final class AgentPodClient {
 
   /** Returns the pod of the only authority, or of the first one that has a file. */
   private Pod authorityWith(String file, Duration timeout) throws IOException {
-    var nodes = authorityNodes(fabric());
+    var nodes = KubeObjects.authorityNodes(fabric());
     if (nodes.size() == 1) {
       return authorityOn(nodes.getFirst());
     }
@@ -168,18 +168,6 @@ public final class AgentPodClient {
     return running(
         cloudPods().stream().filter(pod -> pod.node().equals(node)).toList(),
         "of the authority on the node " + node);
-  }
-
-  /** Returns the names of the nodes on which a Fabric places the authority. */
-  public static List<String> authorityNodes(JsonNode fabric) {
-    var annotations = fabric.at("/metadata/annotations");
-    var first =
-        annotations
-            .path("selvedge.io/authority-node")
-            .asText(fabric.at("/spec/connectors/0/node").asText());
-    return List.of(
-        (first + "," + annotations.path("selvedge.io/more-authority-nodes").asText())
-            .split(",", 0));
   }
 
   /** Returns the reply of the active authority, and waits for it during a failover. */

@@ -50,7 +50,7 @@ public abstract sealed class PodBackupCommand extends CliCommand {
       // No node is active before a restore, which starts on the first one.
       var pod =
           node == null && this instanceof Restore
-              ? pods.authorityOn(AgentPodClient.authorityNodes(pods.fabric()).getFirst())
+              ? pods.authorityOn(KubeObjects.authorityNodes(pods.fabric()).getFirst())
               : pods.onNode(node);
       if (!pod.runsAuthority()) {
         throw CommandException.usage(node + " does not run the authority; omit --node");

@@ -56,6 +56,25 @@ class InstallProgressTest {
   }
 
   @Test
+  void rolloutWaitsUntilANewAuthorityNodeRunsTheAuthority() {
+    cluster.add(
+        "Fabric",
+        "beijing",
+        "metadata: { generation: 2, annotations: { selvedge.io/authority-node: cloud1 } }");
+    var pod =
+        "metadata: { labels: { app.kubernetes.io/component: %s } }, spec: { nodeName: cloud1 },"
+            + " status: { phase: Running, containerStatuses: [{ state: { running: {} } }] }";
+
+    cluster.add("Pod", "on-cloud1", pod.formatted("cloud-agent"));
+    assertThat(InstallProgress.rolloutStatus(cluster.facts()).message())
+        .isEqualTo("waiting for the authority's pod on cloud1");
+
+    cluster.add("Pod", "on-cloud1", pod.formatted("cloud"));
+    assertThat(InstallProgress.rolloutStatus(cluster.facts()).message())
+        .isEqualTo("all pods are up to date");
+  }
+
+  @Test
   void namesPodsThatCannotStart() {
     pod(
         "cloud1",
