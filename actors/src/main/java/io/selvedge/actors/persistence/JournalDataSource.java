@@ -29,6 +29,9 @@ record JournalDataSource(
    */
   private static final String IDLE_TRANSACTION_OPTION = "-c idle_in_transaction_session_timeout=5s";
 
+  /** The first login loads the classes for TLS and SCRAM, which takes seconds on a busy host. */
+  private static volatile boolean hasConnected;
+
   /**
    * The settings that differ between H2 and PostgreSQL, for each library that accesses the journal.
    */
@@ -95,7 +98,13 @@ record JournalDataSource(
 
   Connection connect() throws JournalException {
     try {
-      return DriverManager.getConnection(url, user, password);
+      var connection =
+          DriverManager.getConnection(
+              hasConnected ? url : url.replace("loginTimeout=5", "loginTimeout=30"), user, password);
+      if (dialect == Dialect.POSTGRESQL) {
+        hasConnected = true;
+      }
+      return connection;
     } catch (SQLException failed) {
       throw DatabaseErrors.explain(settings, failed);
     }

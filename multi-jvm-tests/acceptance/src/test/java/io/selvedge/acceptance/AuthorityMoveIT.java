@@ -104,7 +104,7 @@ class AuthorityMoveIT {
     progress.print(
         "FIGURE from the restore until an edge reaches a pod of the new Node: %d s"
             .formatted(Duration.between(start, Instant.now()).toSeconds()));
-    awaitHealthy("spare", "edge1");
+    awaitHealthy("edge1");
     assertThat(lab().requireStatus("spare").fabricAddress()).isEqualTo(address);
 
     lab().healAll();
@@ -121,7 +121,10 @@ class AuthorityMoveIT {
     awaitPing("edge2-a", "edge1-a");
     sh("selvedge status --wait --timeout 4m");
     assertThat(identities()).isEqualTo(edges);
-    assertThat(sh("selvedge get nodes")).containsOnlyOnce("spare").doesNotContain(lost);
+    awaitHealthy("spare", "edge1", "edge2");
+    assertThat(sh("selvedge get nodes").lines().map(row -> row.split(" ", -1)[0]))
+        .containsOnlyOnce("spare")
+        .doesNotContain(lost);
   }
 
   private List<String> identities() {
