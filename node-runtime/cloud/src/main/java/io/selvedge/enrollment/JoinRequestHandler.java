@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.model.Payload;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.join.JoinRejectedException;
@@ -139,10 +141,17 @@ public final class JoinRequestHandler {
       throw new IOException(
           "the new role of %s is not published yet; try again".formatted(grant.name()));
     }
+    var records = OfflineAuthorityRunner.recordsFor(request.node(), enrolled.published());
+    // A node receives further records only through a tunnel, and its first leads to a connector.
+    if (isAuthority
+        && SignedRecordFilters.payloads(records, Payload.NodeGrant.class).stream()
+            .noneMatch(Payload.NodeGrant::isConnector)) {
+      throw new IOException("no connector has joined yet; try again");
+    }
     return new JoinResponse(
         authority.certificate(grant),
         authority.issuer().certificate(),
-        OfflineAuthorityRunner.recordsFor(request.node(), enrolled.published()),
+        records,
         isAuthority ? authority.keyPem() : "");
   }
 
