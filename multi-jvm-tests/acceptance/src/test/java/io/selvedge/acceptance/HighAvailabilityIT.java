@@ -317,7 +317,7 @@ class HighAvailabilityIT {
   @Order(10)
   void installsWithThreeAuthorities() {
     commands().selvedge("uninstall --purge --yes");
-    sh("kubectl get nodes -o name | grep /host- | xargs -r kubectl delete");
+    sh("kubectl get nodes -o name | sed -n /host-/p | xargs -r kubectl delete");
     sh("kubectl get namespace selvedge || kubectl create namespace selvedge");
     new LabDatabase(lab()).createWithSecret("fresh");
 
