@@ -100,7 +100,9 @@ record JournalDataSource(
     try {
       var connection =
           DriverManager.getConnection(
-              hasConnected ? url : url.replace("loginTimeout=5", "loginTimeout=30"), user, password);
+              hasConnected ? url : url.replace("loginTimeout=5", "loginTimeout=30"),
+              user,
+              password);
       if (dialect == Dialect.POSTGRESQL) {
         hasConnected = true;
       }

@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.model.Payload;
-import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.authority.OfflineAuthorityRunner;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinRequest;
 import io.selvedge.join.JoinResponse;
+import io.selvedge.model.Payload;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.pki.CertificateRequest;
 import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordVerifier;
+import io.selvedge.replication.record.SignedRecordFilters;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
