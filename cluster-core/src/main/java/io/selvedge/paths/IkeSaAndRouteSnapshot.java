@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -81,7 +82,8 @@ public final class IkeSaAndRouteSnapshot {
   /**
    * Returns a copy in which each IKE SA that matches a planned connection has that connection's
    * name. The daemon names an incoming SA after the first matching connection, which may belong to
-   * an earlier plan. The copy also has transit CHILD_SAs separated from the others.
+   * an earlier plan. The copy also has transit CHILD_SAs separated from the others, and names an
+   * incoming trial tunnel as its initiator does.
    */
   public IkeSaAndRouteSnapshot matchedTo(NodeNetworkPlan plan) {
     var matched = new EnumMap<>(sas);
@@ -96,8 +98,16 @@ public final class IkeSaAndRouteSnapshot {
         planned.put(peer.name(), peer.connection());
       }
     }
+    var trialAddress = plan.trialAddress();
+    var trial = trialAddress == null ? Set.<Cidr>of() : Set.of(trialAddress.asCidr());
     return sas.stream()
         .map(sa -> sa.withTransitSplit(plan.ownAddress()))
+        .map(sa ->
+            !sa.children().isEmpty()
+                    && sa.children().stream().allMatch(child -> child.local().equals(trial))
+                    && sa.transit().isEmpty()
+                ? sa.withConnection(IkeSaQueries.asTrial(sa.connection()))
+                : sa)
         .map(sa -> {
           var connection = planned.get(IkeSaQueries.peerOf(sa.connection()));
           return connection != null
@@ -129,10 +139,14 @@ public final class IkeSaAndRouteSnapshot {
         byPeerOf(peer.daemon()).getOrDefault(peer.name(), List.of()));
   }
 
+  /** Returns the IKE SAs of the relay daemon with the peer of the given name. */
+  public List<IkeSa> named(String peer) {
+    return Collections.unmodifiableList(byPeerOf(IkeDaemon.RELAY).getOrDefault(peer, List.of()));
+  }
+
   /** Returns the IKE SAs with a connector of a remote cluster. */
   public List<IkeSa> withRemoteConnector(RemoteClusterPathPlan.Tunnel tunnel) {
-    return Collections.unmodifiableList(
-        byPeerOf(IkeDaemon.RELAY).getOrDefault(tunnel.id(), List.of()));
+    return named(tunnel.id());
   }
 
   /** Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address. */

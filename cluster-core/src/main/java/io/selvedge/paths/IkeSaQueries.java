@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -52,6 +53,14 @@ public final class IkeSaQueries {
       }
     }
     return connection.substring(0, dash);
+  }
+
+  /** Returns the name that the trial tunnel of a connection has. */
+  public static String asTrial(String connection) {
+    var peer = peerOf(connection);
+    return peer == null
+        ? connection
+        : peer + ConnectorEndpoints.TRIAL_SUFFIX + connection.substring(peer.length());
   }
 
   /**

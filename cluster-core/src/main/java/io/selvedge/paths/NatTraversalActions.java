@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import java.util.Map;
@@ -9,7 +10,7 @@ import java.util.Set;
 import java.util.SortedSet;
 
 /**
- * The NAT traversal and TCP fallback work that a node must do outside its tunnels so that the
+ * The NAT traversal and forwarding work that a node must do outside its tunnels so that the
  * tunnels can be established.
  *
  * @param punches the endpoints to which one hole punching datagram must be sent now, from the port
@@ -17,7 +18,7 @@ import java.util.SortedSet;
  * @param stunServers the STUN servers to query now for the mapping of that port
  * @param stunClients the source address of each peer that may send STUN requests to this node,
  *     mapped to the local address that serves it
- * @param tcpForwards each loopback UDP endpoint, mapped to the connector's TCP endpoint to which
+ * @param forwards each loopback UDP endpoint, mapped to the connector's endpoint to which
  *     its datagrams are forwarded
  * @param uplinks the local addresses from which to reach connectors; empty if the host's routes
  *     decide
@@ -27,14 +28,14 @@ public record NatTraversalActions(
     SortedSet<IkeEndpoint> punches,
     SortedSet<IpAddress> stunServers,
     Map<IpAddress, IpAddress> stunClients,
-    Map<IkeEndpoint, IkeEndpoint> tcpForwards,
+    Map<IkeEndpoint, ConnectorEndpoint> forwards,
     Set<IpAddress> uplinks,
     int tcpPort) {
   public NatTraversalActions {
     punches = ImmutableCopies.sortedSet(punches);
     stunServers = ImmutableCopies.sortedSet(stunServers);
     stunClients = Map.copyOf(stunClients);
-    tcpForwards = Map.copyOf(tcpForwards);
+    forwards = Map.copyOf(forwards);
     uplinks = Set.copyOf(uplinks);
   }
 }

@@ -30,9 +30,6 @@ import java.util.SortedSet;
  *     with each other
  * @param localRecords the record payloads that this node should publish about itself, as far as
  *     they are known
- * @param udpBlocked the connectors that must be reached over TCP
- * @param workerBypassed the connectors that must be reached at their main IKE daemon instead of a
- *     worker
  * @param settled whether no decision is waiting for a timer
  */
 public record PathSelectionResult(
@@ -47,8 +44,7 @@ public record PathSelectionResult(
     SortedSet<IpAddress> monitoredConnectors,
     NatTraversalActions natTraversal,
     List<Payload> localRecords,
-    Set<RecordSubjectId> udpBlocked,
-    Set<RecordSubjectId> workerBypassed,
+    ConnectorEndpointActions endpoints,
     boolean settled) {
   public PathSelectionResult {
     ikeProbeTargets = ImmutableCopies.sortedSet(ikeProbeTargets);
@@ -58,7 +54,5 @@ public record PathSelectionResult(
     actions = List.copyOf(actions);
     monitoredConnectors = ImmutableCopies.sortedSet(monitoredConnectors);
     localRecords = List.copyOf(localRecords);
-    udpBlocked = Set.copyOf(udpBlocked);
-    workerBypassed = Set.copyOf(workerBypassed);
   }
 }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ public record PeerPath(
    *
    * @param relay the name of the relaying node, or null if the path is not relayed
    * @param standby for a connector, whether another connector currently handles the relayed traffic
-   * @param tcp whether the tunnel uses TCP encapsulation
+   * @param transport the transport of the tunnel to the next hop
    * @param postQuantum whether the direct tunnel, or the end-to-end tunnel of a relayed path, has
    *     ML-KEM
    * @param endToEndBlocked whether the direct path works, but no end-to-end tunnel can be
@@ -38,10 +39,10 @@ public record PeerPath(
   public record Details(
       @Nullable String relay,
       boolean standby,
-      boolean tcp,
+      ConnectorEndpoint.Transport transport,
       boolean postQuantum,
       boolean endToEndBlocked) {
-    public static final Details NONE = new Details(null, false, false, false, false);
+    public static final Details NONE = new Details(null, false, ConnectorEndpoint.Transport.UDP, false, false);
   }
 
   public PeerPath withSince(long millis) {

@@ -81,8 +81,7 @@ public record IkeWorkerDaemon(int number) {
       resources.putAll(PersistentSortedMap.withPrefix(plan.relay(), "key "));
       for (var peers : List.of(plan.peers(), plan.assignment().unassigned())) {
         for (var peer : peers.values()) {
-          var assigned = peer.alternates().assigned();
-          if (peer.connection() != null && assigned != null && assigned.worker().equals(this)) {
+          if (peer.connection() != null && equals(peer.alternates().worker())) {
             resources.compute(peer.connection().key(), (key, _) -> plan.relay().get(key));
           }
         }

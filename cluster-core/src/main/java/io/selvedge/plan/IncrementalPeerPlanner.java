@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.Arrays;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
@@ -42,6 +43,7 @@ final class IncrementalPeerPlanner {
       resources = new EnumMap<>(IkeDaemon.class);
   private @Nullable TrustedPayload<NodeGrant> own;
   private @Nullable TrustedPayload<FabricSettings> settings;
+  private LocalConditions conditions = LocalConditions.UNKNOWN;
 
   IncrementalPeerPlanner(RecordSubjectId self, HostNetworkSettings config) {
     this.self = self;
@@ -57,17 +59,21 @@ final class IncrementalPeerPlanner {
 
   /** A planned IKE connection with its resource key. */
   private record KeyedConnection(String key, PlannedHostResource<IpsecResource> connection) {
-    static @Nullable KeyedConnection of(PeerTunnelPlan plan) {
-      var connection = plan.connection();
-      return connection == null
-          ? null
-          : new KeyedConnection(
-              connection.key(), new PlannedHostResource<>(connection, plan.reason()));
+    static List<KeyedConnection> of(PeerTunnelPlan peer) {
+      var keyed = new ArrayList<KeyedConnection>();
+      for (var plan : Arrays.asList(peer, peer.trial())) {
+        if (plan != null && plan.connection() instanceof IpsecResource.Connection connection) {
+          keyed.add(
+              new KeyedConnection(
+                  connection.key(), new PlannedHostResource<>(connection, plan.reason())));
+        }
+      }
+      return List.copyOf(keyed);
     }
   }
 
   /** The cached plan for a peer, with the inputs from which it was computed. */
-  private record CachedPeer(Inputs inputs, PeerTunnelPlan plan, @Nullable KeyedConnection keyed) {
+  private record CachedPeer(Inputs inputs, PeerTunnelPlan plan, List<KeyedConnection> keyed) {
     static CachedPeer of(Inputs inputs, PeerTunnelPlan plan) {
       return new CachedPeer(inputs, plan, KeyedConnection.of(plan));
     }
@@ -131,17 +137,21 @@ final class IncrementalPeerPlanner {
       TrustedFabricView view,
       TrustedPayload<FabricSettings> settings,
       TrustedPayload<NodeGrant> own,
-      Changes changes) {
+      Changes changes,
+      LocalConditions conditions) {
     var resolver = new TunnelPeerResolver(self, own.payload(), view, settings.payload());
     boolean replanAll =
         !own.equals(this.own) || !settings.equals(this.settings) || resolver.isAffectedBy(changes);
     var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
     toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
+    if (!conditions.equals(this.conditions)) {
+      toReplan.addAll(settings.payload().connectors().keySet());
+    }
     var here =
         new TunnelEndpointNode(
             self, own, view.endpoint(self), view.observation(self), view.mapping(self), List.of());
 
-    var planner = new TunnelPlanner(settings, config);
+    var planner = new TunnelPlanner(settings, config, conditions);
     var updates = new TreeMap<RecordSubjectId, @Nullable CachedPeer>();
     toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
     apply(updates, own);
@@ -156,6 +166,7 @@ final class IncrementalPeerPlanner {
     }
     this.own = own;
     this.settings = settings;
+    this.conditions = conditions;
   }
 
   private void replan(
@@ -183,7 +194,9 @@ final class IncrementalPeerPlanner {
                 ? TunnelEndpointNode.of(view, node)
                 : TunnelEndpointNode.withoutEndpoints(view, node),
             planner.settings());
-    if (known == null || !known.inputs().equals(inputs)) {
+    if (known == null
+        || !known.inputs().equals(inputs)
+        || planner.settings().payload().connectors().containsKey(node)) {
       var plan = planner.plan(peering, inputs.here(), inputs.there());
       if (known != null && known.plan().equals(plan)) {
         cache.put(node, known.withInputs(inputs));
@@ -239,8 +252,8 @@ final class IncrementalPeerPlanner {
       IkeDaemon daemon, Collection<@Nullable CachedPeer> cache) {
     var connections = new ArrayList<KeyedConnection>();
     for (var each : cache) {
-      if (each != null && each.keyed() != null && each.plan().daemon() == daemon) {
-        connections.add(each.keyed());
+      if (each != null && each.plan().daemon() == daemon) {
+        connections.addAll(each.keyed());
       }
     }
     return connections;

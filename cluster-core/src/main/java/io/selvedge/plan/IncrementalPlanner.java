@@ -51,14 +51,25 @@ public final class IncrementalPlanner {
     this.remoteEdges = new RemoteClusterEdgeTunnelPlanner(config);
   }
 
+  /** Returns the plan of a node that has observed nothing itself. */
+  public NodeNetworkPlan next(TrustedFabricView view) {
+    return next(view, LocalConditions.UNKNOWN);
+  }
+
   /**
    * Returns the plan for the view. If planning throws an exception, the cached state is discarded
    * and the next call plans from scratch.
    */
-  public NodeNetworkPlan next(TrustedFabricView view) {
+  public NodeNetworkPlan next(TrustedFabricView view, LocalConditions local) {
     try {
-      return remoteEdges.addTo(
-          clusterPaths.addTo(clusterSet.addTo(compute(view), view), view), view);
+      var underlay = local.underlay();
+      var next = clusterSet.addTo(compute(view, local), view);
+      next = remoteEdges.addTo(clusterPaths.addTo(next, view), view);
+      next = next.withAllTunnels(all -> local.uplinks().applyTo(all, underlay));
+      next = ConnectorFailoverRouteRewriter.of(next, view, local.reachable());
+      next = RemoteClusterRouteRewriter.of(next, view, local.reachable());
+      return underlay.withEdgeRoutes(
+          underlay.withOverlapExceptions(next, view), local.unresponsive());
     } catch (RuntimeException bug) {
       reset();
       clusterSet.reset();
@@ -66,7 +77,7 @@ public final class IncrementalPlanner {
     }
   }
 
-  private NodeNetworkPlan compute(TrustedFabricView view) {
+  private NodeNetworkPlan compute(TrustedFabricView view, LocalConditions local) {
     var settings = supportedSettings(view.settings());
     if (settings == null) {
       reset();
@@ -88,7 +99,7 @@ public final class IncrementalPlanner {
     }
     var changes = viewDiff.update(view);
     var baseline = updateBaseline(settings, own, rateLimitExempt(own.payload(), view));
-    peers.update(view, settings, own, changes);
+    peers.update(view, settings, own, changes, local);
     var grant = own.payload();
     var mode =
         new PacketFilterAllowRulePlanner.LocalNodeProperties(

@@ -45,6 +45,8 @@ public sealed interface IpsecResource extends HostNetworkResource {
    *     address of this node
    * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first
    *     CHILD_SA covers relayed traffic or nothing is relayed
+   * @param trial on a connector, the selectors of a CHILD_SA with which the peer tests another
+   *     endpoint; they follow from the other selectors, and are null on other nodes
    * @param postQuantumOnly whether the Fabric requires a post-quantum key exchange
    * @param name the connection name in the IKE daemon: the peer's name, a hash of both keys, and a
    *     hash of all settings
@@ -60,6 +62,7 @@ public sealed interface IpsecResource extends HostNetworkResource {
       SortedSet<Cidr> localSelectors,
       SortedSet<Cidr> remoteSelectors,
       @Nullable TrafficSelectors transit,
+      @Nullable TrafficSelectors trial,
       @Nullable IpAddress localAddress,
       boolean postQuantumOnly,
       String name)
@@ -91,6 +94,7 @@ public sealed interface IpsecResource extends HostNetworkResource {
           initiator,
           localSelectors,
           remoteSelectors,
+          null,
           null,
           null,
           false,
@@ -136,9 +140,28 @@ public sealed interface IpsecResource extends HostNetworkResource {
           localSelectors,
           remoteSelectors,
           second,
+          trial,
           localAddress,
           postQuantumOnly,
           renamed(second.local(), second.remote()));
+    }
+
+    Connection withTrial(TrafficSelectors selectors) {
+      return new Connection(
+          localId, localKey, remoteId, remoteKey, remoteAddresses, remotePort, initiator,
+          localSelectors, remoteSelectors, transit, selectors, localAddress, postQuantumOnly, name);
+    }
+
+    /** Returns the connection that has only the CHILD_SA for trials, with the given selectors. */
+    public Connection forTrial(TrafficSelectors selectors) {
+      return new Connection(
+              localId, localKey, remoteId + ConnectorEndpoints.TRIAL_SUFFIX, remoteKey,
+              remoteAddresses, remotePort, initiator, selectors.local(), selectors.remote())
+          .requiringPostQuantum(postQuantumOnly);
+    }
+
+    public boolean isTrial() {
+      return remoteId.endsWith(ConnectorEndpoints.TRIAL_SUFFIX);
     }
 
     /**
@@ -159,6 +182,7 @@ public sealed interface IpsecResource extends HostNetworkResource {
               localSelectors,
               remoteSelectors,
               transit,
+              trial,
               from,
               postQuantumOnly,
               renamed(String.valueOf(from), to));
@@ -181,6 +205,7 @@ public sealed interface IpsecResource extends HostNetworkResource {
               localSelectors,
               remoteSelectors,
               transit,
+              trial,
               localAddress,
               true,
               renamed("post-quantum", true));
@@ -231,7 +256,11 @@ public sealed interface IpsecResource extends HostNetworkResource {
 
     /** Returns the UDP ports that must be reachable at {@link #remoteAddresses}. */
     public List<Integer> remotePorts() {
-      return remotePort == IKE_PORT ? List.of(IKE_PORT, NAT_PORT) : List.of(remotePort);
+      return portsFrom(remotePort);
+    }
+
+    static List<Integer> portsFrom(int first) {
+      return first == IKE_PORT ? List.of(IKE_PORT, NAT_PORT) : List.of(first);
     }
 
     @Override

@@ -107,12 +107,10 @@ public record NodeNetworkPlan(
     return peers.values().stream().filter(peer -> peer.daemon() == daemon);
   }
 
-  /**
-   * Returns the plans of the peers, each followed by that of its end-to-end tunnel if it has one.
-   */
+  /** Returns the plans of the peers, each followed by those of its end-to-end or trial tunnel. */
   public Stream<PeerTunnelPlan> tunnels() {
     return peers.values().stream()
-        .flatMap(peer -> Stream.of(peer, peer.relayed().endToEnd()))
+        .flatMap(peer -> Stream.of(peer, peer.relayed().endToEnd(), peer.trial()))
         .filter(Objects::nonNull);
   }
 
@@ -139,7 +137,7 @@ public record NodeNetworkPlan(
   }
 
   /** Rewrites the tunnels of an edge, including those to the connectors that it does not use. */
-  public NodeNetworkPlan withAllTunnels(UnaryOperator<NodeNetworkPlan> rewrite) {
+  NodeNetworkPlan withAllTunnels(UnaryOperator<NodeNetworkPlan> rewrite) {
     var unassigned = assignment.unassigned();
     if (unassigned.isEmpty() || isForwarding()) {
       return rewrite.apply(this);
@@ -162,6 +160,12 @@ public record NodeNetworkPlan(
         all.cloud,
         all.clusterPaths,
         new ConnectorAssignment(assignment.preferred(), assignment.wanted(), unassigned));
+  }
+
+  /** Returns the address at which every connector answers the probes of trial tunnels, or null. */
+  public @Nullable IpAddress trialAddress() {
+    var fabric = first(PacketFilterResource.FabricCidr.class);
+    return fabric == null ? null : fabric.cidr().base();
   }
 
   /** Returns whether the node is one of several connectors, which forward for each other. */
@@ -200,28 +204,6 @@ public record NodeNetworkPlan(
         otherCloud,
         clusterPaths,
         assignment);
-  }
-
-  /**
-   * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns
-   * this plan if the collection is empty.
-   */
-  NodeNetworkPlan withConnectors(Collection<PeerTunnelPlan> moved) {
-    if (moved.isEmpty()) {
-      return this;
-    }
-    var otherPeers = peers;
-    var otherRelay = relay;
-    for (var peer : moved) {
-      var previous = Objects.requireNonNull(peers.get(peer.peer()));
-      var connection = Objects.requireNonNull(peer.connection());
-      otherPeers = otherPeers.with(peer.peer(), peer);
-      otherRelay =
-          otherRelay
-              .with(Objects.requireNonNull(previous.connection()).key(), null)
-              .with(connection.key(), new PlannedHostResource<>(connection, peer.reason()));
-    }
-    return withTunnels(ip, otherRelay, direct, otherPeers, clusterPaths);
   }
 
   /**

@@ -294,6 +294,11 @@ record PeerIndependentNodePlan(
     var reason =
         new PlanEntryExplanation(
             "a connector relays for all pods", List.of(settings.record(), own.record()));
+    ip.add(
+        new PlannedHostResource<>(
+            new KernelIpResource.Address(
+                settings.payload().fabricCidr().base(), config.ownDevice()),
+            new PlanEntryExplanation("answers the probes of trial tunnels", reason.records())));
     for (var cluster : settings.payload().clusterCidrs()) {
       if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
         var address = new KernelIpResource.Address(cluster.base(), config.ownDevice());

@@ -37,23 +37,25 @@ public record PeerTunnelPlan(
     routes = List.copyOf(routes);
   }
 
-  /**
-   * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if no
-   * tunnel is planned.
-   */
-  public @Nullable Connection overUdp() {
-    return alternates.overUdp() == null ? connection : alternates.overUdp();
+  /** Returns the peer's addresses in the underlay, or none if the peer initiates. */
+  public List<IpAddress> remoteAddresses() {
+    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+        ? endpoints.addresses()
+        : connection == null ? List.of() : connection.remoteAddresses();
   }
 
-  /**
-   * Returns the UDP connection addressed to the connector's main IKE daemon instead of its worker.
-   * The main daemon is reachable whenever any worker is. Returns null if no tunnel is planned.
-   */
-  public @Nullable Connection toMainDaemon() {
-    var udp = overUdp();
-    return (udp == null || alternates.assigned() == null)
-        ? udp
-        : udp.withRemote(udp.remoteAddresses(), alternates.assigned().mainPort());
+  /** Returns the UDP ports of the peer's IKE daemon that this node prefers. */
+  public List<Integer> remotePorts() {
+    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+        ? endpoints.candidates().getFirst().ikePorts()
+        : connection == null ? List.of() : connection.remotePorts();
+  }
+
+  /** Returns the tunnel that tests another endpoint of a connector, or null. */
+  public @Nullable PeerTunnelPlan trial() {
+    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+        ? endpoints.trial()
+        : null;
   }
 
   public TunnelFallbackOptions.Relayed relayed() {
@@ -69,33 +71,6 @@ public record PeerTunnelPlan(
   PeerTunnelPlan onlyRelayed() {
     return new PeerTunnelPlan(
         peer, name, kind, address, pods, PathType.RELAY, null, List.of(), reason, relayed());
-  }
-
-  PeerTunnelPlan withConnection(
-      Connection newConnection, String why, TunnelFallbackOptions newAlternates) {
-    return new PeerTunnelPlan(
-        peer,
-        name,
-        kind,
-        address,
-        pods,
-        via,
-        newConnection,
-        routes,
-        new PlanEntryExplanation(reason.rule() + "; " + why, reason.records()),
-        newAlternates);
-  }
-
-  /**
-   * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a
-   * worker is assigned to the tunnel.
-   */
-  public boolean bypassesWorker() {
-    var udp = overUdp();
-    return alternates.assigned() != null
-        && udp != null
-        && udp.initiator()
-        && udp.remotePort() != alternates.assigned().worker().port();
   }
 
   /** The reason why two nodes are peers. */

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.Comparator;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
@@ -77,13 +78,14 @@ public record SelectedUplinks(
     if (selected.isEmpty() && managed.isEmpty() && !exhausted) {
       return plan;
     }
+    var preferred = inOrderOfUse(plan);
     var moved =
         plan.withRemoteEdgesAsPeers().peers().values().stream()
             .filter(peer -> usesDefaultRoute(peer, host))
             .filter(peer ->
                 exhausted
                     || !managed.isEmpty()
-                    || !Objects.equals(peer.connection(), connectionOnUplink(peer)))
+                    || !Objects.equals(peer.connection(), connectionOnUplink(peer, preferred)))
             .toList();
     if (moved.isEmpty() && managed.isEmpty()) {
       return plan;
@@ -104,11 +106,17 @@ public record SelectedUplinks(
       if (key != null) {
         daemon.put(key, null);
       }
-      var connection = connectionOnUplink(peer);
+      if (exhausted && peer.trial() instanceof PeerTunnelPlan trial) {
+        daemon.put(Objects.requireNonNull(trial.connection()).key(), null);
+      }
+      var connection = connectionOnUplink(peer, preferred);
       // Drop the tunnel if no selected uplink reaches the peer. It would otherwise follow the
       // host's routes, possibly through an uplink whose data budget is exhausted.
       if (exhausted
-          || (!barred.isEmpty() && connection != null && connection.localAddress() == null)) {
+          || (!barred.isEmpty()
+              && connection != null
+              && connection.localAddress() == null
+              && peer.alternates().endpoints() == null)) {
         planned.put(
             peer.peer(),
             exhausted || peer.relayed().endToEnd() == null ? null : peer.onlyRelayed());
@@ -118,7 +126,7 @@ public record SelectedUplinks(
       } else if (previous != null && connection != null) {
         daemon.put(connection.key(), new PlannedHostResource<>(connection, previous.reason()));
         planned.put(peer.peer(), peer.with(connection, peer.alternates().withBarred(barred)));
-        addPeerRoutes(peer, connection, ip);
+        addPeerRoutes(peer.with(connection, peer.alternates()), ip);
       }
     }
     rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
@@ -138,21 +146,37 @@ public record SelectedUplinks(
    * determine.
    */
   public static boolean usesDefaultRoute(PeerTunnelPlan peer, UnderlayPrefixesAndRoutes host) {
-    var connection = peer.overUdp();
+    var first = peer.alternates().endpoints() == null ? 1 : Integer.MAX_VALUE;
     return peer.via() != PeerTunnelPlan.PathType.LAN
-        && (connection == null
-            || connection.remoteAddresses().stream().limit(1).noneMatch(host::hasSpecificRoute));
+        && (peer.remoteAddresses().isEmpty()
+            || !peer.remoteAddresses().stream().limit(first).allMatch(host::hasSpecificRoute));
   }
 
-  private @Nullable Connection connectionOnUplink(PeerTunnelPlan peer) {
+  /** Returns the selected uplinks, starting with the IP family in which a connector is reached. */
+  private List<Uplink> inOrderOfUse(NodeNetworkPlan plan) {
+    var used =
+        plan.assignment().preferred().stream()
+            .map(plan.peers()::get)
+            .filter(Objects::nonNull)
+            .flatMap(connector -> connector.remoteAddresses().stream().limit(1))
+            .toList();
+    return selected.stream()
+        .sorted(
+            Comparator.comparing(each -> used.stream().noneMatch(each.address()::hasFamilyOf)))
+        .toList();
+  }
+
+  private @Nullable Connection connectionOnUplink(PeerTunnelPlan peer, List<Uplink> preferred) {
     var connection = peer.connection();
-    if (connection == null) {
-      return null;
+    // The planner has chosen the uplink to a connector, or found none.
+    if (connection == null
+        || (peer.kind() == PeerTunnelPlan.PeeringReason.CONNECTOR && connection.trial() == null)) {
+      return connection;
     }
     if (!connection.initiator() && !barred.isEmpty() && !selected.isEmpty()) {
       return connection.withAddresses(selected.getFirst().address(), connection.remoteAddresses());
     }
-    for (var uplink : selected) {
+    for (var uplink : preferred) {
       var first = reachableAddress(connection.remoteAddresses(), uplink, nat64);
       if (first != null) {
         var all = new LinkedHashSet<>(List.of(first));
@@ -166,15 +190,14 @@ public record SelectedUplinks(
 
   /**
    * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole
-   * punching and TCP fallback do not bind to a source address, so they need these routes.
+   * punching and forwarded tunnels do not bind to a source address, so they need these routes.
    */
   private void addPeerRoutes(
       PeerTunnelPlan peer,
-      Connection connection,
       Map<String, PlannedHostResource<KernelIpResource>> ip) {
     var punch = peer.alternates().punch();
     Stream.concat(
-            connection.remoteAddresses().stream(),
+            peer.remoteAddresses().stream(),
             Stream.ofNullable(punch).map(mappings -> mappings.remote().address()))
         .forEach(to ->
             selected.stream()

@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 
 /** The options for reaching a peer other than by its default tunnel. */
 public sealed interface TunnelFallbackOptions {
-  /** The options of a tunnel of which one end is a connector. */
+  /**
+   * The options of a tunnel of which one end is a connector.
+   *
+   * @param endpoints null at the end that does not initiate, and without a usable address
+   */
   record ToConnector(
       boolean usesOtherConnector,
       int tcpPort,
-      @Nullable Connection overUdp,
-      @Nullable IkeWorkerAssignment assigned,
+      @Nullable ConnectorEndpoints endpoints,
+      @Nullable IkeWorkerDaemon worker,
       List<IpAddress> barred)
-      implements TunnelFallbackOptions {
-    ToConnector withUdpConnection(Connection udp) {
-      return new ToConnector(false, tcpPort, udp, assigned, barred);
-    }
-  }
+      implements TunnelFallbackOptions {}
 
   /** The options of a tunnel that bypasses the connectors. */
   record Direct(
@@ -55,17 +55,17 @@ public sealed interface TunnelFallbackOptions {
     return false;
   }
 
-  /** Returns the connector's port for TCP fallback, or 0. */
+  /** Returns the connector's port for TCP encapsulation, or 0. */
   default int tcpPort() {
     return 0;
   }
 
-  /** Returns the regular UDP connection while the tunnel uses TCP fallback. */
-  default @Nullable Connection overUdp() {
+  default @Nullable ConnectorEndpoints endpoints() {
     return null;
   }
 
-  default @Nullable IkeWorkerAssignment assigned() {
+  /** Returns the IKE worker of the connector that is assigned to the tunnel. */
+  default @Nullable IkeWorkerDaemon worker() {
     return null;
   }
 
@@ -87,17 +87,11 @@ public sealed interface TunnelFallbackOptions {
   default TunnelFallbackOptions withBarred(List<IpAddress> own) {
     return switch (this) {
       case ToConnector to ->
-          new ToConnector(to.usesOtherConnector, to.tcpPort, to.overUdp, to.assigned, own);
+          new ToConnector(to.usesOtherConnector, to.tcpPort, to.endpoints, to.worker, own);
       case Direct to -> new Direct(to.punch, to.relays, to.relayed, own);
       case Relayed _ -> this;
     };
   }
-
-  /**
-   * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used
-   * while the worker is unreachable.
-   */
-  record IkeWorkerAssignment(IkeWorkerDaemon worker, int mainPort) {}
 
   /** The external NAT mappings of the two ends of a hole-punched tunnel. */
   record HolePunchMappings(NatMapping local, NatMapping remote) {}

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.Objects;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Plans the tunnel between two nodes from the perspective of one of them. The result depends only
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
-record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config) {
+record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config, LocalConditions conditions) {
   PeerTunnelPlan plan(
       NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
     return switch (peering.kind()) {
@@ -66,29 +67,55 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     int configuredPort =
         there.payload().publicPort() == 0 ? fabric.ports().udp() : there.payload().publicPort();
     int port = configuredPort == 0 || !initiator ? Connection.IKE_PORT : configuredPort;
-    var assigned =
+    var worker =
         fabric.ports().workers() && !mesh
-            ? new TunnelFallbackOptions.IkeWorkerAssignment(
-                IkeWorkerDaemon.of((initiator ? here : there).payload().fabricAddress()), port)
+            ? IkeWorkerDaemon.of((initiator ? here : there).payload().fabricAddress())
             : null;
-    List<IpAddress> addresses =
-        initiator ? fabric.connectors().getOrDefault(there.node(), List.of()) : List.of();
-    var target =
-        new RemoteTunnelEndpoint(
-            addresses,
-            assigned != null && initiator ? assigned.worker().port() : port,
-            !addresses.isEmpty());
+    var hosts = fabric.ports().hosts().getOrDefault(there.payload().name(), List.of());
+    var choice = conditions.connectors().getOrDefault(there.payload().name(), ConnectorChoice.DEFAULT);
+    var candidates =
+        initiator
+            ? ConnectorEndpoints.candidates(
+                fabric,
+                fabric.connectors().getOrDefault(there.node(), List.of()),
+                hosts, port, worker, choice, conditions)
+            : List.<ConnectorEndpoint>of();
+    var target = new RemoteTunnelEndpoint(List.of(), port, !candidates.isEmpty());
     var connection =
         fabric.hasStandby()
             ? connection(here, there, target, TrafficSelectors.ofCommonFamilies(local, remote))
                 .withTransit(mesh ? null : wide)
             : connection(here, there, target, wide);
+    var trialAddress = new TreeSet<>(List.of(fabric.fabricCidr().base().asCidr()));
+    var reason =
+        new PlanEntryExplanation(
+            peering.rule(), List.of(settings.record(), here.grant().record(), there.grant().record()));
+    ConnectorEndpoints endpoints = null;
+    if (!candidates.isEmpty()) {
+      var current = Objects.requireNonNullElse(choice.current(), candidates.getFirst());
+      PeerTunnelPlan trial = null;
+      if (choice.trial() != null) {
+        var narrow = connection.forTrial(new TrafficSelectors(here.address(), trialAddress));
+        trial =
+            new PeerTunnelPlan(
+                there.node(), narrow.remoteId(), peering.kind(), fabric.fabricCidr().base(), List.of(),
+                PathType.DIRECT, through(choice.trial(), narrow), List.of(),
+                new PlanEntryExplanation("tests " + choice.trial(), List.of()), Relayed.NONE);
+      }
+      connection = through(current, connection);
+      var source =
+          current.transport() == ConnectorEndpoint.Transport.PROXY
+              ? null
+              : conditions.source(current.address());
+      endpoints = new ConnectorEndpoints(candidates, hosts, current, source, trial);
+    } else if (!initiator && !mesh) {
+      connection = connection.withTrial(new TrafficSelectors(trialAddress, there.address()));
+    }
     boolean usesOtherConnector =
         fabric.hasStandby()
             && !isConnector(there)
             && there.connectors().stream().anyMatch(each -> fabric.connectors().containsKey(each))
             && !there.connectors().contains(here.node());
-    var records = List.of(settings.record(), here.grant().record(), there.grant().record());
     return peer(
         peering.kind(),
         here,
@@ -96,9 +123,16 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         PathType.DIRECT,
         connection,
         isConnector(here) ? routes(here, remote, config.relayDevice()) : relayRoutes(here, all),
-        new PlanEntryExplanation(peering.rule(), records),
+        reason,
         new TunnelFallbackOptions.ToConnector(
-            usesOtherConnector, fabric.ports().tcp(), null, assigned, List.of()));
+            usesOtherConnector, fabric.ports().tcp(), endpoints, worker, List.of()));
+  }
+
+  private Connection through(ConnectorEndpoint endpoint, Connection connection) {
+    var to = List.of(endpoint.ikeAddress());
+    return connection
+        .withRemote(to, endpoint.ikePorts().getFirst())
+        .withAddresses(endpoint.isForwarded() ? null : conditions.source(endpoint.address()), to);
   }
 
   /** Returns the routes through a connector, with an MTU that also fits if it forwards. */

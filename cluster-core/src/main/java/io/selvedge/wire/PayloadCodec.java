@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import io.selvedge.wire.proto.ConnectorHostsProto;
 import static io.selvedge.wire.ProtobufFieldConverter.address;
 import static io.selvedge.wire.ProtobufFieldConverter.addresses;
 import static io.selvedge.wire.ProtobufFieldConverter.byteString;
@@ -191,11 +192,23 @@ final class PayloadCodec {
                 ConnectorProto.newBuilder()
                     .setSubject(node.toString())
                     .addAllPublicAddresses(addresses(addresses))));
+    settings
+        .ports()
+        .hosts()
+        .forEach((node, hosts) ->
+            proto.addConnectorHosts(
+                ConnectorHostsProto.newBuilder().setNode(node).addAllHosts(hosts)));
     return proto.build();
   }
 
   private static Payload settings(FabricSettingsProto proto) throws MalformedRecordException {
-
+    var hosts = new TreeMap<String, List<String>>();
+    for (var each : proto.getConnectorHostsList()) {
+      if (!each.getHostsList().stream().allMatch(host -> host.matches("[-.\\w]{1,254}"))) {
+        throw new MalformedRecordException("settings.connector_hosts", "has an invalid name");
+      }
+      hosts.put(each.getNode(), each.getHostsList());
+    }
     return new Payload.FabricSettings(
         name("settings.cluster", proto.getCluster()),
         cidrs("settings.cluster_cidrs", proto.getClusterCidrsList()),
@@ -207,7 +220,7 @@ final class PayloadCodec {
         new ConnectorPorts(
             optionalPort("settings.connector_udp_port", proto.getConnectorUdpPort()),
             optionalPort("settings.connector_tcp_port", proto.getConnectorTcpPort()),
-            proto.getConnectorWorkers()),
+            proto.getConnectorWorkers(), hosts),
         dns(proto),
         proto.getRequirePostQuantum());
   }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.function.UnaryOperator;
+import java.util.Set;
 import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 
 import io.selvedge.model.Bytes;
@@ -118,10 +120,15 @@ public final class Fabrics {
 
   /** Returns a copy of the records in which the connectors run IKE workers. */
   public static List<DecodedRecord> withWorkers(List<DecodedRecord> records) {
+    return withPorts(records, ports -> new ConnectorPorts(ports.udp(), ports.tcp(), true));
+  }
+
+  /** Returns a copy of the records in which the connectors have other ports. */
+  public static List<DecodedRecord> withPorts(List<DecodedRecord> records, UnaryOperator<ConnectorPorts> change) {
     return records.stream()
         .map(record ->
             record.payload() instanceof Payload.FabricSettings original
-                ? new DecodedRecord(record.header(), withWorkers(original))
+                ? new DecodedRecord(record.header(), withPorts(original, change.apply(original.ports())))
                 : record)
         .toList();
   }
@@ -150,7 +157,7 @@ public final class Fabrics {
         true);
   }
 
-  private static Payload withWorkers(Payload.FabricSettings original) {
+  private static Payload withPorts(Payload.FabricSettings original, ConnectorPorts ports) {
     return new Payload.FabricSettings(
         original.cluster(),
         original.clusterCidrs(),
@@ -159,7 +166,7 @@ public final class Fabrics {
         original.connectors(),
         original.mtu(),
         original.cloud(),
-        new ConnectorPorts(original.ports().udp(), original.ports().tcp(), true),
+        ports,
         FabricDnsSettings.DEFAULT,
         false);
   }
@@ -336,5 +343,14 @@ public final class Fabrics {
             .filter(source -> source.cidr().contains(from))
             .flatMap(source -> members.stream().filter(source::reaches))
             .anyMatch(target -> target.cidr().contains(to));
+  }
+
+  /** Returns the plan of a node that has chosen its endpoints and uplinks. */
+  public static NodeNetworkPlan plan(
+      int node, TrustedFabricView view, Map<String, ConnectorChoice> choices, SelectedUplinks uplinks) {
+    return new IncrementalPlanner(subject(node), DEFAULTS)
+        .next(
+            view,
+            new LocalConditions(choices, uplinks, UnderlayPrefixesAndRoutes.UNKNOWN, Set.of(), Set.of()));
   }
 }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import java.util.Set;
+import io.selvedge.replication.trust.TrustedFabricView;
 import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,15 +28,19 @@ class SelectedUplinksTest {
   private static final Uplink V6 =
       new Uplink("wwan0", IpAddress.parse("2001:db8::2"), IpAddress.parse("fe80::1"));
 
-  private final NodeNetworkPlan plan =
-      Fabrics.plan(
-          1,
-          Fabrics.view(
-              Fabrics.of(
-                  List.of(
-                      new NodeShape(1, "plant", Attachment.NATED),
-                      new NodeShape(2, "plant", Attachment.NATED)),
-                  Map.of("line", List.of(1, 2)))));
+  private final TrustedFabricView view =
+      Fabrics.view(
+          Fabrics.of(
+              List.of(
+                  new NodeShape(1, "plant", Attachment.NATED),
+                  new NodeShape(2, "plant", Attachment.NATED)),
+              Map.of("line", List.of(1, 2))));
+  private final NodeNetworkPlan plan = Fabrics.plan(1, view);
+
+  private NodeNetworkPlan plan(SelectedUplinks uplinks, UnderlayPrefixesAndRoutes underlay) {
+    return new IncrementalPlanner(subject(1), Fabrics.DEFAULTS)
+        .next(view, new LocalConditions(Map.of(), uplinks, underlay, Set.of(), Set.of()));
+  }
 
   private static Connection to(int node, NodeNetworkPlan plan) {
     return Objects.requireNonNull(
@@ -44,16 +50,14 @@ class SelectedUplinksTest {
   @Test
   void keepsPlanOnHostWithSingleUplink() {
     assertThat(
-            new SelectedUplinks(List.of(V4, V6), List.of(), null, false, List.of())
-                .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN))
-        .isSameAs(plan);
+            plan(new SelectedUplinks(List.of(V4, V6), List.of(), null, false, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN))
+        .isEqualTo(plan);
   }
 
   @Test
   void bindsOffSiteConnectionsToUplinkAddress() {
     var moved =
-        new SelectedUplinks(List.of(V4), List.of(V4), null, false, List.of())
-            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(new SelectedUplinks(List.of(V4), List.of(V4), null, false, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN);
 
     assertThat(to(0, moved).localAddress()).isEqualTo(V4.address());
     assertThat(moved.relay()).containsKey(to(0, moved).key()).doesNotContainKey(to(0, plan).key());
@@ -66,8 +70,7 @@ class SelectedUplinksTest {
   @Test
   void keepsOnlySitePeersWhenAllUplinksAreExhausted() {
     var exhausted =
-        new SelectedUplinks(List.of(), List.of(V4), null, true, List.of())
-            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(new SelectedUplinks(List.of(), List.of(V4), null, true, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN);
 
     assertThat(exhausted.peers()).containsOnlyKeys(subject(2));
     assertThat(exhausted.relay()).doesNotContainKey(to(0, plan).key());
@@ -78,7 +81,7 @@ class SelectedUplinksTest {
   void omitsPeerReachableOnlyByExhaustedUplink() {
     var choice =
         new SelectedUplinks(List.of(V6), List.of(V4, V6), null, false, List.of(V4.address()));
-    assertThat(choice.applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN).peers())
+    assertThat(plan(choice, UnderlayPrefixesAndRoutes.UNKNOWN).peers())
         .containsOnlyKeys(subject(2));
   }
 
@@ -89,9 +92,9 @@ class SelectedUplinksTest {
         new UnderlayPrefixesAndRoutes(
             new TreeSet<>(List.of(Cidr.of(Fabrics.underlay(0), 24))), new TreeMap<>());
 
-    assertThat(to(0, choice.applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN)).remoteAddresses())
+    assertThat(to(0, plan(choice, UnderlayPrefixesAndRoutes.UNKNOWN)).remoteAddresses())
         .startsWith(WELL_KNOWN.embed(Fabrics.underlay(0)));
-    assertThat(choice.applyTo(plan, localNetwork)).isSameAs(plan);
+    assertThat(to(0, plan(choice, localNetwork))).isEqualTo(to(0, plan));
   }
 
   /** Uses the examples from RFC 6052, section 2.4. */

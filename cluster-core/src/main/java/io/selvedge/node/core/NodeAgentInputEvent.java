@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
+import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -135,20 +136,10 @@ public sealed interface NodeAgentInputEvent {
     }
   }
 
-  /** The set of connectors that respond over TCP but not over UDP has changed. */
-  record UdpBlocked(Set<RecordSubjectId> connectors) implements NodeAgentInputEvent {
-    public UdpBlocked {
-      connectors = Set.copyOf(connectors);
-    }
-  }
-
-  /**
-   * Reports a change in which connectors have an unreachable IKE worker. On these connectors the
-   * main IKE daemon responds, but the worker daemon assigned to this node does not.
-   */
-  record IkeWorkersUnreachable(Set<RecordSubjectId> connectors) implements NodeAgentInputEvent {
-    public IkeWorkersUnreachable {
-      connectors = Set.copyOf(connectors);
+  /** The choice of an endpoint has changed. The map contains all connectors, by name. */
+  record ConnectorsChosen(Map<String, ConnectorChoice> choices) implements NodeAgentInputEvent {
+    public ConnectorsChosen {
+      choices = Map.copyOf(choices);
     }
   }
 

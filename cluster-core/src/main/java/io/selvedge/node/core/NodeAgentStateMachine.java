@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
+import io.selvedge.plan.ConnectorChoice;
+import java.util.function.BiFunction;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -13,11 +16,9 @@ import io.selvedge.model.Report;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.ConnectorFailoverRouteRewriter;
-import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.RemoteClusterRouteRewriter;
 import io.selvedge.plan.SelectedUplinks;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
 import io.selvedge.replication.policy.TrustedPolicies;
@@ -66,7 +67,7 @@ public final class NodeAgentStateMachine {
 
   private static final int LARGE_FLEET = 256;
 
-  private final Function<TrustedFabricView, NodeNetworkPlan> planner;
+  private final BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner;
   private final ReconcileScheduler scheduler;
   private final PlanAndPathChangeReporter reporter = new PlanAndPathChangeReporter();
   private final Map<RecordSlotKey, SignedRecord> published = new LinkedHashMap<>();
@@ -81,8 +82,7 @@ public final class NodeAgentStateMachine {
   private @Nullable IpAddress boundAddress;
   private boolean planningFailed;
   private Set<IpAddress> unresponsive = Set.of();
-  private Set<RecordSubjectId> udpBlocked = Set.of();
-  private Set<RecordSubjectId> bypassedWorkers = Set.of();
+  private Map<String, ConnectorChoice> connectors = Map.of();
   private SelectedUplinks uplinkChoice = SelectedUplinks.HOST_ROUTES;
   private UnderlayPrefixesAndRoutes underlay = UnderlayPrefixesAndRoutes.UNKNOWN;
   private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
@@ -99,7 +99,7 @@ public final class NodeAgentStateMachine {
    * @param backoff the retry delay after a failed reconcile pass
    */
   public NodeAgentStateMachine(
-      Function<TrustedFabricView, NodeNetworkPlan> planner, Duration interval, Backoff backoff) {
+      BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner, Duration interval, Backoff backoff) {
     this.planner = planner;
     this.scheduler = new ReconcileScheduler(interval, backoff, effects::add);
   }
@@ -163,12 +163,8 @@ public final class NodeAgentStateMachine {
         unresponsive = addresses;
         replan();
       }
-      case NodeAgentInputEvent.UdpBlocked(var connectors) -> {
-        udpBlocked = connectors;
-        replan();
-      }
-      case NodeAgentInputEvent.IkeWorkersUnreachable(var connectors) -> {
-        bypassedWorkers = connectors;
+      case NodeAgentInputEvent.ConnectorsChosen(var choices) -> {
+        connectors = choices;
         replan();
       }
       case NodeAgentInputEvent.UplinkChanged(var other) -> {
@@ -273,14 +269,10 @@ public final class NodeAgentStateMachine {
 
   private void plan(TrustedFabricView newView) {
     try {
-      var withTransport = planner.apply(newView).withAllTunnels(this::withTransport);
-      var ranked =
-          RemoteClusterRouteRewriter.of(
-              ConnectorFailoverRouteRewriter.of(withTransport, newView, reachablePeers),
-              newView,
-              reachablePeers);
       var plan =
-          underlay.withEdgeRoutes(underlay.withOverlapExceptions(ranked, newView), unresponsive);
+          planner.apply(
+              newView,
+              new LocalConditions(connectors, uplinkChoice, underlay, reachablePeers, unresponsive));
       var overlaps = underlay.overlaps(newView);
       if (!overlaps.equals(overlapping)) {
         overlapping = overlaps;
@@ -296,11 +288,6 @@ public final class NodeAgentStateMachine {
       planningFailed = true;
       effects.add(new NodeAgentEffect.SetPlanningFault(bug));
     }
-  }
-
-  private NodeNetworkPlan withTransport(NodeNetworkPlan plan) {
-    var byUdp = IkeWorkerFallbackPlanRewriter.of(plan, bypassedWorkers);
-    return TcpFallbackPlanRewriter.of(uplinkChoice.applyTo(byUdp, underlay), udpBlocked);
   }
 
   private void updateHostNetwork(UnderlayPrefixesAndRoutes now) {

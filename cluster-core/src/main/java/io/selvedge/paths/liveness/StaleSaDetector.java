@@ -246,7 +246,7 @@ public final class StaleSaDetector {
   }
 
   private static boolean awaitsItsRoute(PeerTunnelPlan peer, IkeSa sa) {
-    return peer.alternates().assigned() != null
+    return peer.alternates().worker() != null
         && IkeSaQueries.isUsable(sa)
         && IkeSaQueries.packetsIn(sa) == 0
         && sa.age().compareTo(WORKER_ROUTE_DELAY) < 0;

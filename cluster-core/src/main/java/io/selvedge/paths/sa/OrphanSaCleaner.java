@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
@@ -36,6 +37,9 @@ public final class OrphanSaCleaner {
   /** The time in which a connector learns that an edge has left it, and forwards its packets. */
   static final long HANDOVER_MILLIS = 15_000;
 
+  /** The time for which a connector keeps a trial tunnel, which suffices on a slow link. */
+  private static final long TRIAL_MILLIS = 120_000;
+
   /** The time since which each unplanned SA has coexisted with the planned SA. */
   private final Map<SaKey, Long> coexistingSince = new HashMap<>();
 
@@ -68,6 +72,9 @@ public final class OrphanSaCleaner {
    */
   @Nullable String deletionReason(IkeSa orphan, String peerName, Context context) {
     var peer = context.plannedPeers().get(peerName);
+    if (peer == null && isIncomingTrial(orphan, peerName, context)) {
+      return context.now() - since(orphan, context) < TRIAL_MILLIS ? null : "the trial has ended";
+    }
     if (peer == null) {
       boolean handingOver =
           context.unassigned().values().stream().anyMatch(each -> each.name().equals(peerName))
@@ -85,7 +92,12 @@ public final class OrphanSaCleaner {
     }
     var planned = PeerIkeSas.with(peer, context.observed()).planned();
     if (planned.isEmpty()) {
-      return null; // This may be the only SA that the peer has.
+      // This may be the only SA that the peer has, or a handshake on a slow link.
+      return peer.alternates().endpoints() != null
+              && IkeSaQueries.isConnecting(orphan)
+              && context.now() - since(orphan, context) >= HANDOVER_MILLIS
+          ? "another endpoint is being tried"
+          : null;
     }
     boolean usable = IkeSaQueries.isUsable(orphan);
     if (usable && context.replaced().test(peer)) {
@@ -107,6 +119,16 @@ public final class OrphanSaCleaner {
     return context.now() - since(orphan, context) < GRACE_MILLIS
         ? null
         : "not planned, and shadows the older planned IKE SA";
+  }
+
+  /** Returns whether an SA is the newest trial tunnel of a planned peer. */
+  private static boolean isIncomingTrial(IkeSa sa, String name, Context context) {
+    var peer = context.plannedPeers().get(name.replace(ConnectorEndpoints.TRIAL_SUFFIX, ""));
+    return peer != null
+        && !sa.initiator()
+        && IkeSaQueries.haveSameKeys(
+            sa.connection(), IkeSaQueries.asTrial(Objects.requireNonNull(peer.connection()).name()))
+        && context.observed().named(name).stream().noneMatch(other -> other.isNewerThan(sa));
   }
 
   /**

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import java.util.stream.Stream;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
@@ -11,7 +13,6 @@ import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +44,7 @@ final class PeerPathBuilder {
         new PeerPath.Details(
             type == PathType.RELAY && relay != null ? relay.name() : null,
             peer.daemon() == IkeDaemon.RELAY && relay != null && !relay.peer().equals(peer.peer()),
-            usesTcp(type == PathType.RELAY && relay != null ? relay : peer, observed),
+            transport(type == PathType.RELAY && relay != null ? relay : peer, observed),
             !encrypting.isEmpty() && encrypting.stream().allMatch(IkeSa::postQuantum),
             endToEndBlocked);
     var sas = established.isEmpty() ? encrypting : established;
@@ -57,11 +58,15 @@ final class PeerPathBuilder {
         details);
   }
 
-  private static boolean usesTcp(PeerTunnelPlan nextHop, IkeSaAndRouteSnapshot observed) {
-    return nextHop.daemon() == IkeDaemon.RELAY
-        && PeerIkeSas.with(nextHop, observed).current().stream()
-            .anyMatch(each ->
-                each.remoteAddress().equals(TcpFallbackPlanRewriter.loopbackAddress(nextHop)));
+  private static ConnectorEndpoint.Transport transport(
+      PeerTunnelPlan nextHop, IkeSaAndRouteSnapshot observed) {
+    var sas = PeerIkeSas.with(nextHop, observed).current();
+    return Stream.ofNullable(nextHop.alternates().endpoints())
+        .flatMap(all -> Stream.concat(Stream.of(all.current()), all.candidates().stream()))
+        .filter(each -> sas.stream().anyMatch(sa -> sa.remoteAddress().equals(each.ikeAddress())))
+        .map(ConnectorEndpoint::transport)
+        .findFirst()
+        .orElse(ConnectorEndpoint.Transport.UDP);
   }
 
   private static PathType typeOf(

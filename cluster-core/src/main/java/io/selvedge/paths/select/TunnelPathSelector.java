@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import java.util.stream.Collectors;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeDaemonAction;
@@ -20,9 +21,7 @@ import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.liveness.ProbeTargetSelector;
 import io.selvedge.paths.liveness.StaleSaDetector;
 import io.selvedge.paths.nat.HolePuncher;
-import io.selvedge.paths.nat.IkeWorkerFailureDetector;
 import io.selvedge.paths.nat.NatDiscovery;
-import io.selvedge.paths.nat.TcpFallbackDetector;
 import io.selvedge.paths.sa.EndToEndSaManager;
 import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.select.DirectOrRelayStateMachine.State;
@@ -74,8 +73,7 @@ public final class TunnelPathSelector {
   private final EdgeRelayFallback edgeRelays;
   private final NatDiscovery natDiscovery;
   private final HolePuncher holePuncher = new HolePuncher();
-  private final TcpFallbackDetector tcpFallback = new TcpFallbackDetector();
-  private final IkeWorkerFailureDetector workerFallback = new IkeWorkerFailureDetector();
+  private final ConnectorEndpointSelector endpoints;
   private final SaReconciler tunnels;
   private final Map<String, DirectOrRelayStateMachine> machines = new HashMap<>();
   private final Map<String, EndToEndSaManager> endToEnd = new HashMap<>();
@@ -99,6 +97,7 @@ public final class TunnelPathSelector {
     this.natDiscovery = new NatDiscovery(probes);
     this.tunnels = new SaReconciler(staleSas);
     this.probeSchedule = new ProbeTargetSelector(probes);
+    this.endpoints = new ConnectorEndpointSelector(probes);
     this.relays = new RelaySelector(probes);
     this.edgeRelays = new EdgeRelayFallback(probes);
   }
@@ -125,6 +124,7 @@ public final class TunnelPathSelector {
     var connector = relays.connector();
     var link = connector == null ? PathQuality.UNKNOWN : probes.quality(connector.address());
     var punches = holePuncher.step(plan, observed, isRelayUp(), link, now, actions);
+    var chosen = endpoints.step(plan, observed, unresponsive, now, actions);
     actions.addAll(
         tunnels.step(
             plan,
@@ -132,23 +132,21 @@ public final class TunnelPathSelector {
             peer -> isReplaced(peer, observed, now),
             peer ->
                 holePuncher.backingOff(peer, now)
+                    || endpoints.isSuspended(peer)
                     || (edge != null && edgeRelays.backingOff(peer, now)),
             now));
     updatePaths(plan, observed, healthyPeers, byEdge, now);
 
-    var workerBypassed = workerFallback.step(relays.connectors(), observed, unresponsive, now);
-    var udpBlocked = tcpFallback.step(relays.connectors(), observed, unresponsive, now);
-    udpBlocked.removeAll(workerFallback.reachableOverUdp());
-    var ikeProbeTargets = staleSas.ikeProbeTargets();
-    ikeProbeTargets.addAll(tcpFallback.targets());
-    ikeProbeTargets.addAll(workerFallback.targets());
     var natTraversal =
         new NatTraversalActions(
             punches,
             natDiscovery.step(plan, observed, unresponsive, link, now),
             NatDiscovery.stunClients(plan, observed),
-            tcpFallback.tcpForwards(),
-            tcpFallback.uplinks(),
+            endpoints.forwards(),
+            relays.connectors().stream()
+                .flatMap(peer -> Stream.ofNullable(peer.alternates().endpoints()))
+                .flatMap(each -> Stream.ofNullable(each.source()))
+                .collect(Collectors.toSet()),
             tcpPort(plan));
     var localRecords =
         Stream.<Payload>concat(
@@ -159,7 +157,7 @@ public final class TunnelPathSelector {
         routes,
         abandoned,
         actions,
-        ikeProbeTargets,
+        staleSas.ikeProbeTargets(),
         unresponsive,
         probedPeers,
         probeSchedule.unanswered(),
@@ -167,9 +165,9 @@ public final class TunnelPathSelector {
         relays.failover().monitored(),
         natTraversal,
         localRecords,
-        udpBlocked,
-        workerBypassed,
+        chosen,
         relays.isSettled()
+            && endpoints.isSettled()
             && staleSas.isSettled()
             && edgeRelays.isSettled()
             && natDiscovery.isSettled()
@@ -364,8 +362,11 @@ public final class TunnelPathSelector {
   /** Records that a peer's IKE daemon replied to an IKE probe. */
   public void onIkeProbeReply(IkeEndpoint endpoint, long now) {
     staleSas.answered(endpoint);
-    tcpFallback.recordReply(endpoint, now);
-    workerFallback.recordReply(endpoint, now);
+    endpoints.onIkeProbeReply(endpoint, now);
+  }
+
+  public ConnectorEndpointSelector endpoints() {
+    return endpoints;
   }
 
   /**

@@ -209,7 +209,7 @@ class NodeAgentStateMachineTest {
     var planner = new IncrementalPlanner(Fabrics.subject(1), Fabrics.DEFAULTS);
     var failingCore =
         new NodeAgentStateMachine(
-            view -> {
+            (view, _) -> {
               if (view.equals(three)) {
                 throw bug;
               }

@@ -104,13 +104,11 @@ class FallbackPathsTest {
     plan = plan(2);
     var observed = observe(Stream.of(established(0, true), established(1, true)));
     var moving =
-        new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of())
-            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(2, new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of()));
     assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions())).isEmpty();
 
     plan =
-        new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address()))
-            .applyTo(plan, UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(2, new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address())));
     var decision = logic.step(plan, observed.matchedTo(plan), 1);
     assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
     assertThat(peer(1).connection())
@@ -204,6 +202,10 @@ class FallbackPathsTest {
   }
 
   private static NodeNetworkPlan plan(int node) {
+    return plan(node, SelectedUplinks.HOST_ROUTES);
+  }
+
+  private static NodeNetworkPlan plan(int node, SelectedUplinks uplinks) {
     var shapes =
         IntStream.of(1, 2, 3, 4)
             .mapToObj(number ->
@@ -212,6 +214,6 @@ class FallbackPathsTest {
             .toList();
     var records = Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
     return Fabrics.plan(
-        node, Fabrics.view(Fabrics.withRoles(3, List.of(NodeRole.EDGE, NodeRole.RELAY), records)));
+        node, Fabrics.view(Fabrics.withRoles(3, List.of(NodeRole.EDGE, NodeRole.RELAY), records)), Map.of(), uplinks);
   }
 }

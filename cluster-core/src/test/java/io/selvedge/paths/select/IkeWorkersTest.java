@@ -15,12 +15,10 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
-import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.plan.KernelIpResource.Route;
 import io.selvedge.plan.NodeNetworkPlan;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,8 +43,6 @@ class IkeWorkersTest {
   private final IkeWorkerDaemon worker =
       IkeWorkerDaemon.of(Objects.requireNonNull(edge.ownAddress()));
   private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
-  private NodeNetworkPlan currentPlan = edge;
-  private long now;
 
   @Test
   void eachEdgeConnectsToWorkerThatHasItsConnection() {
@@ -65,8 +61,6 @@ class IkeWorkersTest {
   @Test
   void workersLeaveMainDaemonUnchangedAndRunOnlyOnConnectors() {
     assertThat(connector.relay().keySet()).isEqualTo(plan(0, false).relay().keySet());
-    assertThat(connection(IkeWorkerFallbackPlanRewriter.of(edge, Set.of(subject(0))), 0))
-        .isEqualTo(connection(plan(1, false), 0));
     assertThat(worker.resources(plan(0, false))).isEmpty();
     assertThat(worker.resources(edge)).isEmpty();
   }
@@ -99,25 +93,6 @@ class IkeWorkersTest {
   }
 
   @Test
-  void edgeUsesMainDaemonWhileOnlyWorkerIsUnresponsive() {
-    assertThat(ports(20, _ -> false)).containsExactly(worker.port());
-    assertThat(ports(4, port -> port != worker.port()))
-        .as("a connector is starting")
-        .containsExactly(worker.port());
-    assertThat(ports(20, _ -> true)).containsExactly(worker.port());
-    assertThat(ports(200, port -> port != worker.port())).containsExactly(worker.port(), 500);
-    assertThat(ports(70, _ -> true)).containsExactly(500, worker.port());
-  }
-
-  @Test
-  void edgeSwitchesFromTcpToMainDaemon() {
-    assertThat(ports(20, port -> port == TcpFallbackPlanRewriter.PORT))
-        .containsExactly(worker.port(), TcpFallbackPlanRewriter.PORT);
-    assertThat(ports(20, port -> port != worker.port()))
-        .containsExactly(TcpFallbackPlanRewriter.PORT, 500);
-  }
-
-  @Test
   void keepsNewTunnelUntilConnectorCanInstallRoutes() {
     var firstDeleted = IntStream.range(0, 30).filter(this::isDeletedAsStale).findFirst();
 
@@ -146,30 +121,6 @@ class IkeWorkersTest {
     decision.ikeProbeTargets().forEach(probe -> logic.onIkeProbeReply(probe, second * 1_000L));
     return decision.actions().stream()
         .anyMatch(each -> each.cause().contains("the peer appears to have lost it"));
-  }
-
-  /**
-   * Runs for the given number of seconds without any tunnel, and returns the sequence of remote
-   * ports that the edge connects to.
-   */
-  private List<Integer> ports(int seconds, IntPredicate answering) {
-    var ports = new ArrayList<Integer>();
-    for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
-      var decision = logic.step(currentPlan, observe(), now);
-      decision.ikeProbeTargets().stream()
-          .filter(probe -> answering.test(probe.port()))
-          .flatMap(probe -> Stream.of(probe, probe))
-          .forEach(probe -> logic.onIkeProbeReply(probe, now));
-      currentPlan =
-          TcpFallbackPlanRewriter.of(
-              IkeWorkerFallbackPlanRewriter.of(edge, decision.workerBypassed()),
-              decision.udpBlocked());
-      int port = connection(currentPlan, 0).remotePort();
-      if (ports.isEmpty() || ports.getLast() != port) {
-        ports.add(port);
-      }
-    }
-    return ports;
   }
 
   private Stream<String> devices(IkeSa... established) {

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import io.selvedge.plan.ConnectorEndpoint;
+import io.selvedge.plan.SelectedUplinks;
+import io.selvedge.plan.ConnectorChoice;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
@@ -12,11 +15,9 @@ import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.IkeWorkerFallbackPlanRewriter;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
 import java.util.List;
@@ -46,16 +47,17 @@ class PostQuantumRequirementTest {
         Fabrics.view(
             Fabrics.requiringPostQuantum(Fabrics.withConnector(3, Fabrics.withWorkers(RECORDS))));
     var edge = Fabrics.plan(1, view);
-    var connectors = Set.of(Fabrics.subject(0), Fabrics.subject(3));
+    var tcp = new ConnectorEndpoint(ConnectorEndpoint.Transport.TCP, "192.0.2.1", 443);
+    var choice = new ConnectorChoice(tcp, ConnectorEndpoint.parse("udp 192.0.2.1 port 500"), List.of());
+    var connector = Objects.requireNonNull(edge.peers().get(Fabrics.subject(0))).name();
 
     for (var plan :
         List.of(
             Fabrics.plan(0, view),
             edge,
-            TcpFallbackPlanRewriter.of(edge, connectors),
-            IkeWorkerFallbackPlanRewriter.of(edge, connectors))) {
+            Fabrics.plan(1, view, Map.of(connector, choice), SelectedUplinks.HOST_ROUTES))) {
       assertThat(
-              plan.peers().values().stream()
+              plan.tunnels()
                   .map(PeerTunnelPlan::connection)
                   .filter(Objects::nonNull))
           .hasSizeGreaterThan(2)

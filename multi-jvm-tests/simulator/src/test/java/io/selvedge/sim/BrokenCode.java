@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
+import java.util.function.BiFunction;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
@@ -35,9 +37,9 @@ final class BrokenCode {
     List<DecodedRecord> distort(List<DecodedRecord> records, RecordPublicKey authority);
 
     @Override
-    default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
+    default BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(SimNode node) {
       var correct = BugInjectionHooks.super.planner(node);
-      return _ -> {
+      return (_, local) -> {
         var records = node.records().decoded();
         var authority =
             records.stream()
@@ -47,7 +49,7 @@ final class BrokenCode {
                 .header()
                 .writer();
         return correct.apply(
-            TrustedFabricView.of(distort(records, authority), node.cluster().root()));
+            TrustedFabricView.of(distort(records, authority), node.cluster().root()), local);
       };
     }
   }
@@ -57,7 +59,7 @@ final class BrokenCode {
     NodeNetworkPlan distort(NodeNetworkPlan plan);
 
     @Override
-    default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
+    default BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(SimNode node) {
       return BugInjectionHooks.super.planner(node).andThen(this::distort);
     }
   }

@@ -335,12 +335,16 @@ public final class IntentAssembler {
     var deletedNodes = objects.restrictAccess(read, fabric.cluster());
     var clusterSet = clusterSet(fabric, deletedNodes);
     var connectors = new TreeMap<String, List<IpAddress>>();
+    var hosts = new TreeMap<String, List<String>>();
     for (var connector : fabric.connectors()) {
       var name = connector.node().value();
       var error = connectorError(connector);
       reportUnresolvedHosts(connector.publicHosts());
       if (error == null) {
         connectors.put(name, addresses(connector.publicAddresses(), connector.publicHosts()));
+        if (!connector.publicHosts().isEmpty()) {
+          hosts.put(name, connector.publicHosts().stream().map(ValueWithLocation::value).toList());
+        }
         if (!connector.isPublic() && objects.inKeyOrder(OfNode.class).size() > 1) {
           objects.report(ManifestConflictErrors.noPublicAddress(connector.node()));
         }
@@ -387,7 +391,7 @@ public final class IntentAssembler {
                 ValueWithLocation.values(fabric.podPools()),
                 fabric.fabricCidr() == null ? null : fabric.fabricCidr().value(),
                 cloud.network(apiServers),
-                fabric.ports(),
+                fabric.ports().withHosts(hosts),
                 fabric.dns(),
                 fabric.requirePostQuantum()),
             nodes,

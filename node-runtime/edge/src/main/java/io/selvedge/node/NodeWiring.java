@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.node.paths.HostConnectorDiscovery;
+import io.selvedge.node.paths.ConnectorDiscovery;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
@@ -166,6 +168,8 @@ record NodeWiring(
             UdpIkeProber::new,
             reflected ->
                 new HostNatTraversal(settings.stunPort(), reflected, statusRegistry.problems()),
+            new HostConnectorDiscovery(
+                settings.dataDir(), ConnectorDiscovery.NONE.transports(), statusRegistry),
             activity,
             InstantSource.system()),
         statusRegistry,

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import java.util.function.BiFunction;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.IncrementalPlanner;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.node.ReplicationEffect;
@@ -20,7 +22,7 @@ public interface BugInjectionHooks {
    * Returns the function with which a newly started node agent computes its desired host
    * configuration (plan) from its trusted records (view).
    */
-  default Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
+  default BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(SimNode node) {
     return new IncrementalPlanner(node.subject(), SimulatedFabric.DEFAULTS)::next;
   }
 

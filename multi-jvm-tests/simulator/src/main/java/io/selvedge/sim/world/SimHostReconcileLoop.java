@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.node.paths.ConnectorDiscovery;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
@@ -101,6 +102,7 @@ final class SimHostReconcileLoop {
                 kind -> (source, _, listener) -> new SimProber(node, source, listener, kind),
                 ikeProber::withListener,
                 traversal::withListener,
+                ConnectorDiscovery.NONE,
                 new PodTrafficIdleTracker(node.clock()::monotonicMillis),
                 node.clock()),
             node.clock()::monotonicMillis,

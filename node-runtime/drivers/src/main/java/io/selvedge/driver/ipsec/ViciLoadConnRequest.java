@@ -159,8 +159,8 @@ final class ViciLoadConnRequest {
   }
 
   /**
-   * Builds the CHILD_SA configurations of a connection: the main CHILD_SA and, optionally, a second
-   * CHILD_SA for relayed traffic. The daemon is not allowed to restart the second CHILD_SA by
+   * Builds the CHILD_SA configurations of a connection: the main CHILD_SA and, optionally, those
+   * for trials and relayed traffic. The daemon is not allowed to restart the latter by
    * itself. When several CHILD_SAs cover the same traffic, the newest receives all of it, so an
    * automatic restart would move the traffic to a different relay.
    */
@@ -173,16 +173,21 @@ final class ViciLoadConnRequest {
     if (connection.transit() != null) {
       all.put(connection.transitChild(), connection.transit());
     }
+    var trial = connection.trial() == null ? null : connection.forTrial(connection.trial());
+    if (trial != null) {
+      all.put(trial.child(), connection.trial());
+    }
     var children = ViciMessage.builder();
     all.forEach((name, selectors) -> {
+      var owner = trial != null && name.equals(trial.child()) ? trial : connection;
       var child =
           child(
               selectors,
               connection.initiator() && !daemon.isEndToEnd() && name.equals(connection.child()));
       if (esp == EspBackend.KERNEL) {
-        XfrmChildConfig.add(child, connection, selectors.remote(), daemon.interfaceId());
+        XfrmChildConfig.add(child, owner, selectors.remote(), daemon.interfaceId());
       } else {
-        child.put("reqid", Integer.toUnsignedString(reqid(connection, selectors)));
+        child.put("reqid", Integer.toUnsignedString(reqid(owner, selectors)));
       }
       children.section(name, child.build());
     });
@@ -198,7 +203,7 @@ final class ViciLoadConnRequest {
    * of peers.
    */
   private static int reqid(Connection connection, TrafficSelectors selectors) {
-    var reserved = XfrmChildConfig.remoteClusterReqid(connection, selectors.remote());
+    var reserved = XfrmChildConfig.reservedReqid(connection, selectors.remote());
     if (reserved.isPresent()) {
       return reserved.getAsInt();
     }

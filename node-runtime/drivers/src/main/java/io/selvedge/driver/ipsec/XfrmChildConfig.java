@@ -41,6 +41,7 @@ final class XfrmChildConfig {
   private static final int PEER_MARK_COUNT = 0x7ff;
 
   private static final int REQID_REMOTE_CONNECTOR = 0x4000_0000;
+  private static final int REQID_TRIAL = 0x1000_0000;
 
   private XfrmChildConfig() {}
 
@@ -52,7 +53,7 @@ final class XfrmChildConfig {
    */
   static void add(
       ViciMessage.Builder child, Connection connection, SortedSet<Cidr> remote, int interfaceId) {
-    var reserved = remoteClusterReqid(connection, remote);
+    var reserved = reservedReqid(connection, remote);
     boolean relays =
         reserved.isEmpty() && remote.stream().noneMatch(XfrmChildConfig::isSingleAddress);
     // Relaying peers all use the same reqid, because the kernel requires this for their
@@ -71,11 +72,14 @@ final class XfrmChildConfig {
   }
 
   /**
-   * Returns the reqid for a tunnel to a remote cluster, or empty. For a connector, the reqid
+   * Returns the reqid for a trial or a tunnel to a remote cluster, or empty. For a connector, the reqid
    * contains the position of the control address in its range. Unlike a checksum, it is thus
    * unique, and a remote cluster cannot choose the reqid of another cluster.
    */
-  static OptionalInt remoteClusterReqid(Connection connection, SortedSet<Cidr> remote) {
+  static OptionalInt reservedReqid(Connection connection, SortedSet<Cidr> remote) {
+    if (connection.isTrial()) {
+      return OptionalInt.of(REQID_TRIAL | low16Bits(remote.first()));
+    }
     if (connection.remoteEdgeReqid() != 0) {
       return OptionalInt.of(connection.remoteEdgeReqid());
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import java.util.Objects;
 import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
@@ -144,7 +145,13 @@ public record NodeObservation(
         tunnels.put(
             peer.name(),
             missing ? TunnelState.MISSING : TunnelState.valueOf(probed.health().name()));
-        problemOf(probed).ifPresent(each -> problems.add(each.aboutNode(peer.name())));
+        var attempts =
+            Objects.requireNonNull(status.connectorFailures().get())
+                .getOrDefault(peer.name(), Map.of()).entrySet().stream()
+                .map(each -> each.getKey() + ": " + each.getValue())
+                .toArray(String[]::new);
+        problemOf(probed)
+            .ifPresent(each -> problems.add(each.aboutNode(peer.name()).withDetails(attempts)));
       }
     }
 
@@ -154,7 +161,7 @@ public record NodeObservation(
             BuildVersion.CURRENT,
             status.dropped(),
             PolicyEnforcementSummary.local(status),
-            paths.values().stream().anyMatch(path -> path.details().tcp()),
+            paths.values().stream().anyMatch(path -> path.details().transport().isStream()),
             link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
             link.isMeasured() ? Math.round(100 * link.loss()) : null);
     boolean applied = status.host().fullyApplied() && state.plan().equals(status.host().plan());

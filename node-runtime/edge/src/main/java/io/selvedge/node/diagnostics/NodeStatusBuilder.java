@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.model.EnumNames;
 import static io.selvedge.model.EnumNames.kebab;
 
 import io.selvedge.driver.ipsec.ActiveEspBackend;
@@ -179,7 +180,7 @@ public final class NodeStatusBuilder {
         path.type(),
         path.details().relay(),
         path.details().standby(),
-        path.details().tcp() ? "tcp" : "udp",
+        path.details().transport().isStream() ? EnumNames.lower(path.details().transport()) : "udp",
         path.details().postQuantum(),
         known == null ? PathHealth.UNKNOWN : known.health(),
         known == null || known.lastReplyAt() == HealthProbeHistory.ProbeSummary.NEVER

@@ -135,24 +135,14 @@ final class PathDiagnoser {
       var ports =
           endpoints.stream()
               .findFirst()
-              .map(Connection::remotePorts)
+              .map(PeerTunnelPlan::remotePorts)
               .orElse(List.of(Connection.IKE_PORT, Connection.NAT_PORT));
       return new PeerDetails(unreachable, ikeAddresses, ports);
     }
 
-    /**
-     * Returns the connection to the peer, or the connections to the relays if no direct tunnel is
-     * planned.
-     */
-    private static List<Connection> endpoints(PeerTunnelPlan peer, NodeNetworkPlan plan) {
-      var own = peer.overUdp();
-      return own != null
-          ? List.of(own)
-          : plan.peers().values().stream()
-              .filter(each -> each.daemon() == IkeDaemon.RELAY)
-              .map(PeerTunnelPlan::overUdp)
-              .filter(Objects::nonNull)
-              .toList();
+    /** Returns the peer, or the relays if no direct tunnel is planned. */
+    private static List<PeerTunnelPlan> endpoints(PeerTunnelPlan peer, NodeNetworkPlan plan) {
+      return peer.connection() != null ? List.of(peer) : plan.peersOf(IkeDaemon.RELAY).toList();
     }
 
     String describePorts() {

@@ -84,7 +84,7 @@ final class RequiredFirewallRuleTable {
     var remoteUdp = new TreeSet<>(udp);
     var tcp = new TreeSet<>(Set.of(settings.all().getInt("authority.tokens.port")));
     for (var peer : plan.peers().values()) {
-      Stream.ofNullable(peer.overUdp()).forEach(each -> remoteUdp.addAll(each.remotePorts()));
+      remoteUdp.addAll(peer.remotePorts());
       tcp.add(peer.alternates().tcpPort());
     }
     tcp.remove(0);

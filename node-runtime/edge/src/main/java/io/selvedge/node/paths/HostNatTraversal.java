@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import java.util.stream.Stream;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
@@ -10,7 +12,6 @@ import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpsecResource;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ public final class HostNatTraversal implements NatTraversal {
   private final Consumer<StunResult> onStunResult;
   private final ActiveProblems problems;
   private final StunServer stun;
-  private final Map<IkeEndpoint, TcpEncapClient> tcpClients = new HashMap<>();
+  private final Map<IkeEndpoint, TunnelForwarder> forwarders = new HashMap<>();
   private @Nullable NatTraversalSocket natSocket;
   private boolean natSocketNeeded;
   private Set<IpAddress> uplinks = Set.of();
@@ -52,19 +53,28 @@ public final class HostNatTraversal implements NatTraversal {
     stun.serve(actions.stunClients());
     if (!uplinks.equals(actions.uplinks())) {
       uplinks = actions.uplinks();
-      tcpClients.values().forEach(TcpEncapClient::closeStreams);
+      forwarders.values().forEach(TunnelForwarder::closeStreams);
     }
     attempt(
         "tcp-encap",
         "loopback UDP port %d",
-        TcpFallbackPlanRewriter.PORT,
-        () -> updateTcpClients(actions.tcpForwards()));
+        ConnectorEndpoint.LOOPBACK_PORT,
+        () -> updateForwarders(actions.forwards()));
     attempt(
         "tcp",
         "TCP port %d (the Fabric's connectorTCPPort)",
         actions.tcpPort(),
         () -> listen(actions.tcpPort()));
     attempt("nat-traversal", "UDP port %d", HostNetworkSettings.PUNCH_PORT, () -> send(actions));
+  }
+
+  @Override
+  public String explain(ConnectorEndpoint endpoint, String symptom) {
+    return forwarders.values().stream()
+        .filter(client -> client.forwardsTo(endpoint))
+        .flatMap(client -> Stream.ofNullable(client.failure()))
+        .findFirst()
+        .orElse(symptom);
   }
 
   private interface SocketAction {
@@ -100,17 +110,17 @@ public final class HostNatTraversal implements NatTraversal {
     }
   }
 
-  private void updateTcpClients(Map<IkeEndpoint, IkeEndpoint> desired) throws IOException {
-    Map.copyOf(tcpClients)
+  private void updateForwarders(Map<IkeEndpoint, ConnectorEndpoint> desired) throws IOException {
+    Map.copyOf(forwarders)
         .forEach((at, client) -> {
           if (!client.forwardsTo(desired.get(at))) {
             client.close();
-            tcpClients.remove(at);
+            forwarders.remove(at);
           }
         });
     for (var client : desired.entrySet()) {
-      if (!tcpClients.containsKey(client.getKey())) {
-        tcpClients.put(client.getKey(), new TcpEncapClient(client.getKey(), client.getValue()));
+      if (!forwarders.containsKey(client.getKey())) {
+        forwarders.put(client.getKey(), new TunnelForwarder(client.getKey(), client.getValue()));
       }
     }
   }
@@ -128,7 +138,7 @@ public final class HostNatTraversal implements NatTraversal {
   @Override
   public void close() {
     stun.close();
-    tcpClients.values().forEach(TcpEncapClient::close);
+    forwarders.values().forEach(TunnelForwarder::close);
     SocketOperations.closeQuietly(tcpServer);
     SocketOperations.closeQuietly(natSocket);
   }

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * first sends a fixed prefix, and each datagram is preceded by its length. One thread may read
  * while another thread writes.
  */
-final class IkeTcpStream implements Closeable {
+final class IkeTcpStream implements DatagramConnection {
   /**
    * The datagram size limit, which exceeds the size of any tunnel packet. An oversized outgoing
    * datagram is dropped, and an oversized incoming datagram closes the connection.
@@ -89,7 +89,8 @@ final class IkeTcpStream implements Closeable {
   }
 
   /** Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them. */
-  void write(byte[] datagram, int length) throws IOException {
+  @Override
+  public void write(byte[] datagram, int length) throws IOException {
     if (length > 1 && length < DATAGRAM_MAX) {
       if (unanswered.incrementAndGet() == MAX_UNANSWERED) {
         suspectAt = System.nanoTime();
@@ -102,12 +103,8 @@ final class IkeTcpStream implements Closeable {
     }
   }
 
-  /**
-   * Blocks until the next datagram has been read, and returns it.
-   *
-   * @throws IOException if the connection is closed, times out or contains an invalid length
-   */
-  ByteBuffer read() throws IOException {
+  @Override
+  public ByteBuffer read() throws IOException {
     int length = (awaitByte() << Byte.SIZE | in.readUnsignedByte()) - Short.BYTES;
     unanswered.set(0);
     if (length < 0 || length >= DATAGRAM_MAX) {

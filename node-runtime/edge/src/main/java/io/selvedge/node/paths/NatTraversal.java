@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 
 /**
@@ -15,6 +16,11 @@ public interface NatTraversal extends AutoCloseable {
    * fails to open is retried on the next call.
    */
   void apply(NatTraversalActions actions);
+
+  /** Returns why forwarding to an endpoint fails, or the given symptom if that is not known. */
+  default String explain(ConnectorEndpoint endpoint, String symptom) {
+    return symptom;
+  }
 
   @Override
   default void close() {}

@@ -53,6 +53,8 @@ final class PathProbes implements AutoCloseable {
   private @Nullable Prober directProber;
   private @Nullable Prober connectorProber;
 
+  private @Nullable Prober trialProber;
+
   /** Probes peers through the relay while their direct paths are in use and suspect. */
   private @Nullable Prober relayedProber;
 
@@ -136,7 +138,7 @@ final class PathProbes implements AutoCloseable {
   public void close() {
     ikeProber.close();
     remoteEdgeProbers.values().forEach(Prober::close);
-    Stream.of(relayProber, directProber, connectorProber, relayedProber)
+    Stream.of(relayProber, directProber, connectorProber, relayedProber, trialProber)
         .filter(Objects::nonNull)
         .forEach(Prober::close);
   }
@@ -160,6 +162,22 @@ final class PathProbes implements AutoCloseable {
     var own = current.ownAddress();
     if (connectorProber == null && own != null && !decision.monitoredConnectors().isEmpty()) {
       connectorProber = deps.connectorProbers().open(own, 0, new ConnectorListener());
+    }
+    var trial = new TreeSet<>(Stream.ofNullable(decision.endpoints().trialAddress()).toList());
+    if (trialProber == null && own != null && !trial.isEmpty()) {
+      trialProber =
+          deps.connectorProbers()
+              .open(
+                  own,
+                  0,
+                  (_, _) ->
+                      mailbox.accept(() -> {
+                        logic.endpoints().onTrialReply();
+                        return false;
+                      }));
+    }
+    if (trialProber != null) {
+      trialProber.watch(trial, trial);
     }
     if (connectorProber != null) {
       connectorProber.watch(decision.monitoredConnectors(), decision.monitoredConnectors());
@@ -232,6 +250,10 @@ final class PathProbes implements AutoCloseable {
                 source,
                 _ -> deps.probers().open(source, KernelIpResource.PROBE_TOS, new PathListener()))
             .watch(edges, intersection(edges, probedPeers)));
+  }
+
+  void sendIkeProbe(IkeEndpoint endpoint) {
+    ikeProber.probe(endpoint);
   }
 
   private void sendIkeProbes(IkeEndpoint endpoint) {

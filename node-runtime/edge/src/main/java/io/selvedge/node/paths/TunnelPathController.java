@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.paths.ConnectorEndpointActions;
+import io.selvedge.plan.ConnectorEndpoint;
+import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
@@ -112,12 +115,16 @@ public final class TunnelPathController implements AutoCloseable {
       Function<RemoteClusterProbeKind, ProberFactory> clusterProbers,
       IkeProberFactory ikeProbers,
       Function<Consumer<StunResult>, NatTraversal> traversals,
+      ConnectorDiscovery discovery,
       PodTrafficIdleTracker activity,
       InstantSource clock) {}
 
   private final Dependencies deps;
   private final LongSupplier millis;
+  private final Consumer<BooleanSupplier> mailbox;
   private final NatTraversal traversal;
+  private Map<String, List<ConnectorEndpoint>> remembered;
+  private @Nullable Map<String, ConnectorChoice> choices;
   private final Map<RecordType, Payload> published = new HashMap<>();
   private final TunnelPathSelector logic;
   private final PathProbes probes;
@@ -159,6 +166,9 @@ public final class TunnelPathController implements AutoCloseable {
     this.millis = millis;
     var log = new ProbeReplyLog();
     this.logic = new TunnelPathSelector(log);
+    this.mailbox = mailbox;
+    this.remembered = deps.discovery().load();
+    logic.endpoints().start(deps.discovery().transports(), remembered);
     this.probes = new PathProbes(deps, logic, log, millis, mailbox);
     this.clusterProbers =
         new RemoteClusterProbers(
@@ -316,6 +326,8 @@ public final class TunnelPathController implements AutoCloseable {
       }
       notifyCore(decision, current);
       traversal.apply(decision.natTraversal());
+      decision.endpoints().ikeProbes().forEach(probes::sendIkeProbe);
+      applyEndpoints(decision.endpoints());
       decision.abandoned().forEach(deps.flightRecorder()::note);
       deps.flightRecorder().observe(current, observed, paths);
       deps.core().accept(new NodeAgentInputEvent.PathsObserved(current, observed, paths));
@@ -394,16 +406,34 @@ public final class TunnelPathController implements AutoCloseable {
         deps.core().accept(new NodeAgentInputEvent.LocalRecordChanged(payload));
       }
     }
-    if (current.peers().values().stream()
-        .anyMatch(peer ->
-            (peer.alternates().overUdp() != null) != decision.udpBlocked().contains(peer.peer()))) {
-      deps.core().accept(new NodeAgentInputEvent.UdpBlocked(decision.udpBlocked()));
+  }
+
+  private void applyEndpoints(ConnectorEndpointActions actions) {
+    var endpoints = logic.endpoints();
+    if (!actions.choices().equals(choices)) {
+      choices = actions.choices();
+      LOG.debug("chose the endpoints of the connectors: {}", choices);
+      deps.core().accept(new NodeAgentInputEvent.ConnectorsChosen(choices));
     }
-    if (current.peers().values().stream()
-        .anyMatch(
-            peer -> peer.bypassesWorker() != decision.workerBypassed().contains(peer.peer()))) {
-      deps.core().accept(new NodeAgentInputEvent.IkeWorkersUnreachable(decision.workerBypassed()));
+    if (!endpoints.remembered().equals(remembered)) {
+      remembered = endpoints.remembered();
+      deps.discovery().save(remembered);
     }
+    actions
+        .lookups()
+        .forEach((connector, hosts) ->
+            deps.discovery()
+                .lookUp(
+                    connector,
+                    hosts,
+                    found ->
+                        mailbox.accept(() -> {
+                          endpoints.onResolved(connector, found);
+                          return false;
+                        })));
+    var failures = endpoints.failures(millis.getAsLong());
+    failures.values().forEach(all -> all.replaceAll(traversal::explain));
+    deps.discovery().publish(failures);
   }
 
   /**

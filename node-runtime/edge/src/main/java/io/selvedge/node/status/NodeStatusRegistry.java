@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.plan.ConnectorEndpoint;
+import java.util.concurrent.atomic.AtomicReference;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -50,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * never wait for an actor.
  */
 public final class NodeStatusRegistry {
+  private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
+      new AtomicReference<>(Map.of());
   private final AtomicBoolean gossipRequested = new AtomicBoolean();
   private volatile Callable<byte[]> supportBundle =
       () -> {
@@ -651,5 +655,10 @@ public final class NodeStatusRegistry {
 
   public void setSupportBundle(Callable<byte[]> collector) {
     supportBundle = collector;
+  }
+
+  /** Returns how each endpoint of an unreachable connector has failed, by connector name. */
+  public AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures() {
+    return connectorFailures;
   }
 }

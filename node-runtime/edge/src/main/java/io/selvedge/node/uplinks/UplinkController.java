@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.uplinks;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.EnumNames;
@@ -46,8 +47,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Discovers, meters and probes the host's uplinks, and uses {@link UplinkSelector} to choose the
- * uplink for tunnels. If no uplinks are configured, the best default route of each IP family is
- * treated as an uplink. Thread-safe.
+ * uplink for tunnels. If no uplinks are configured, it selects the best default route of each IP
+ * family. Thread-safe.
  */
 public final class UplinkController implements AutoCloseable {
   private static final String FAULT_KEY = "uplinks";
@@ -112,7 +113,7 @@ public final class UplinkController implements AutoCloseable {
   public synchronized SelectedUplinks next() {
     refresh();
     var usable = present.stream().filter(each -> !isExhausted(each.device())).toList();
-    var candidates = usable.size() < 2 ? List.<Candidate>of() : candidates(usable);
+    var candidates = usable.size() < 2 || !isManaged() ? List.<Candidate>of() : candidates(usable);
     var current = selector();
     // A round lasts until its replies can have arrived, unless the active uplink is gone.
     if (++secondsInRound * 1_000 >= statusRegistry.link().timeoutMillis()
@@ -122,6 +123,7 @@ public final class UplinkController implements AutoCloseable {
           current.next(
               candidates.isEmpty()
                   ? usable.stream()
+                      .limit(isManaged() ? usable.size() : 1)
                       .map(each -> new Candidate(each, ProbePolicy.ON_FAILURE, List.of()))
                       .toList()
                   : candidates,
@@ -153,8 +155,7 @@ public final class UplinkController implements AutoCloseable {
    */
   synchronized boolean isIdle() {
     return !isManaged()
-        && present.size() < 2
-        && present.stream().noneMatch(each -> each.address().isV6())
+        && present.stream().limit(1).noneMatch(each -> each.address().isV6())
         && scanSchedule.isUpToDate();
   }
 
@@ -273,7 +274,7 @@ public final class UplinkController implements AutoCloseable {
         var policy =
             meters.containsKey(uplink.device()) || activity.isIdle()
                 ? ProbePolicy.METERED
-                : isManaged() ? ProbePolicy.ALWAYS : ProbePolicy.ON_FAILURE;
+                : ProbePolicy.ALWAYS;
         candidates.add(
             new Candidate(
                 uplink,
@@ -287,11 +288,20 @@ public final class UplinkController implements AutoCloseable {
   private static Stream<IkeEndpoint> endpoints(
       Stream<PeerTunnelPlan> peers, Uplink uplink, @Nullable Nat64Prefix nat64) {
     return peers
-        .flatMap(peer -> Stream.ofNullable(peer.toMainDaemon()))
-        .flatMap(connection ->
+        .flatMap(peer ->
             Stream.ofNullable(
-                    SelectedUplinks.reachableAddress(connection.remoteAddresses(), uplink, nat64))
-                .map(address -> new IkeEndpoint(address, connection.remotePorts().getLast())));
+                    SelectedUplinks.reachableAddress(peer.remoteAddresses(), uplink, nat64))
+                .map(address -> new IkeEndpoint(address, probedPort(peer))));
+  }
+
+  /** Returns the port of the peer's main IKE daemon, which is reachable whenever a worker is. */
+  private static int probedPort(PeerTunnelPlan peer) {
+    return Stream.ofNullable(peer.alternates().endpoints())
+        .flatMap(all -> all.candidates().stream())
+        .filter(each -> each.transport() == ConnectorEndpoint.Transport.FORWARDED_UDP)
+        .map(ConnectorEndpoint::port)
+        .findFirst()
+        .orElse(peer.remotePorts().getLast());
   }
 
   private Stream<PeerTunnelPlan> peers() {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
@@ -247,7 +248,7 @@ class NodeMetricsTest {
               i == 0 ? List.of() : List.of(1L),
               List.of(),
               0,
-              new PeerPath.Details(null, false, false, i == 1, false)));
+              new PeerPath.Details(null, false, ConnectorEndpoint.Transport.UDP, i == 1, false)));
       healths.put(peer, new PeerHealth(peer, health, 1, null, new PathQuality(640, 900, 0.02, 0)));
     }
     var fabric = new SmallFabric("127.0.87.0/24", 1);

@@ -119,7 +119,7 @@ class NatPortChangeNetnsIT {
                       _ -> probers,
                       UdpIkeProber::new,
                       _ -> _ -> {},
-                      new PodTrafficIdleTracker(MonotonicClock::nowMillis),
+                      ConnectorDiscovery.NONE, new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                       InstantSource.system()),
                   MonotonicClock::nowMillis,
                   mailbox::add));

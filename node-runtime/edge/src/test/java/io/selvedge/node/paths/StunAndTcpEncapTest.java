@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.plan.ConnectorEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,7 +79,7 @@ class StunAndTcpEncapTest {
     var udpEndpoint = new IkeEndpoint(LOOPBACK, freePort());
     try (var daemon = new DatagramSocket(0);
         var server = new TcpEncapServer(0, daemon.getLocalPort());
-        var _ = new TcpEncapClient(udpEndpoint, new IkeEndpoint(LOOPBACK, server.port()));
+        var _ = new TunnelForwarder(udpEndpoint, new ConnectorEndpoint(ConnectorEndpoint.Transport.TCP, LOOPBACK.toString(), server.port()));
         var sender = new DatagramSocket()) {
       daemon.setSoTimeout(10_000);
       sender.setSoTimeout(10_000);

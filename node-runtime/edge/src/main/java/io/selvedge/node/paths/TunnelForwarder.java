@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.TextFormatting;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.Bytes;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.socket.DatagramListener;
@@ -22,12 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards datagrams from a loopback UDP port to a connector over TCP (RFC 9329), and forwards the
- * replies back. Each sender gets its own TCP connection, which lasts from its first datagram until
- * the connection times out. Datagrams are dropped if there is no connection or the queue is full.
+ * Forwards datagrams from a loopback UDP port to a connector, and forwards the replies back. Each
+ * sender gets its own connection, which lasts from its first datagram until the connection times
+ * out. Datagrams are dropped if there is no connection or the queue is full.
  */
-final class TcpEncapClient implements Closeable {
-  private static final Logger LOG = LoggerFactory.getLogger(TcpEncapClient.class);
+final class TunnelForwarder implements Closeable {
+  private static final Logger LOG = LoggerFactory.getLogger(TunnelForwarder.class);
 
   /**
    * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the
@@ -37,21 +39,22 @@ final class TcpEncapClient implements Closeable {
 
   private static final int QUEUE_CAPACITY = 256;
 
-  /** The delay before reconnecting after a TCP connection has failed. */
+  /** The delay before reconnecting after a connection has failed. */
   private static final Duration RECONNECT_DELAY = Duration.ofSeconds(1);
 
   private final DatagramChannel channel;
-  private final IkeEndpoint connector;
+  private final ConnectorEndpoint connector;
   private final Map<InetSocketAddress, BlockingQueue<Bytes>> queues = new ConcurrentHashMap<>();
-  private final Set<IkeTcpStream> streams = ConcurrentHashMap.newKeySet();
+  private final Set<DatagramConnection> streams = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable String failure;
 
-  TcpEncapClient(IkeEndpoint local, IkeEndpoint connector) throws IOException {
+  TunnelForwarder(IkeEndpoint local, ConnectorEndpoint connector) throws IOException {
     this.channel = UdpChannels.bound(UdpChannels.of(local));
     this.connector = connector;
-    DatagramListener.start(channel, "ike-tcp-client", IkeTcpStream.DATAGRAM_MAX, this::received);
+    DatagramListener.start(channel, "ike-forwarder", IkeTcpStream.DATAGRAM_MAX, this::received);
   }
 
-  boolean forwardsTo(@Nullable IkeEndpoint endpoint) {
+  boolean forwardsTo(@Nullable ConnectorEndpoint endpoint) {
     return connector.equals(endpoint);
   }
 
@@ -60,7 +63,7 @@ final class TcpEncapClient implements Closeable {
     if (queue == null && queues.size() < MAX_SENDERS) {
       var fresh = new ArrayBlockingQueue<Bytes>(QUEUE_CAPACITY);
       queues.put(from, fresh);
-      Thread.ofVirtual().name("ike-tcp-client-in").start(() -> forward(from, fresh));
+      Thread.ofVirtual().name("ike-forwarder-in").start(() -> forward(from, fresh));
       queue = fresh;
     }
     if (queue != null) {
@@ -69,9 +72,9 @@ final class TcpEncapClient implements Closeable {
   }
 
   private void forward(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
-    try (var stream = IkeTcpStream.connect(UdpChannels.of(connector))) {
+    try (var stream = connect()) {
       streams.add(stream);
-      var writer = Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
+      var writer = Thread.ofVirtual().name("ike-forwarder-out").start(() -> write(queue, stream));
       try {
         while (channel.isOpen()) {
           channel.send(stream.read(), sender);
@@ -81,30 +84,48 @@ final class TcpEncapClient implements Closeable {
         streams.remove(stream);
       }
     } catch (IOException ended) {
-      LOG.atDebug().log("TCP connection to {} failed: {}", connector, ended.getMessage());
+      LOG.atDebug().log("connection to {} failed: {}", connector, ended.getMessage());
       LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
     } finally {
       queues.remove(sender);
     }
   }
 
-  private static void write(BlockingQueue<Bytes> queue, IkeTcpStream stream) {
+  private DatagramConnection connect() throws IOException {
+    try {
+      var to = UdpChannels.of(new IkeEndpoint(connector.address(), connector.port()));
+      var connection =
+          connector.transport().isStream() ? IkeTcpStream.connect(to) : UdpConnection.open(to);
+      failure = null;
+      return connection;
+    } catch (IOException failed) {
+      failure = TextFormatting.message(failed);
+      throw failed;
+    }
+  }
+
+  /** Returns why the last attempt to connect has failed, or null. */
+  @Nullable String failure() {
+    return failure;
+  }
+
+  private static void write(BlockingQueue<Bytes> queue, DatagramConnection stream) {
     try (stream) {
       while (!Thread.currentThread().isInterrupted()) {
         var datagram = queue.take();
         stream.write(datagram.toArray(), datagram.size());
       }
     } catch (IOException | InterruptedException ended) {
-      LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
+      LOG.atTrace().log("stopped writing to a connection: {}", ended.getMessage());
     }
   }
 
   /**
-   * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas
+   * Closes all connections. A connection stays on the uplink on which it was opened, whereas
    * new connections follow the current routes.
    */
   void closeStreams() {
-    streams.forEach(IkeTcpStream::close);
+    streams.forEach(SocketOperations::closeQuietly);
   }
 
   @Override

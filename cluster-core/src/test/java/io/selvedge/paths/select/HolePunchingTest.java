@@ -15,7 +15,6 @@ import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.paths.nat.ConnectorFallbackPortDetector;
 import io.selvedge.paths.nat.HolePuncher;
 import io.selvedge.paths.nat.NatDiscovery;
 import io.selvedge.plan.Fabrics;
@@ -24,7 +23,6 @@ import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
-import io.selvedge.plan.TcpFallbackPlanRewriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,10 +36,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests NAT traversal between two edges that are each behind a NAT, and the TCP fallback between an
- * edge and its connectors.
+ * Tests NAT traversal between two edges that are each behind a NAT.
  */
-class NatAndTcpFallbackTest {
+class HolePunchingTest {
   private static final IpAddress OUTSIDE = IpAddress.parse("198.51.100.7");
   private static final NatMapping PORT_PRESERVED = new NatMapping(OUTSIDE, 4500, false);
   private static final NatMapping PORT_CHANGED =
@@ -168,70 +165,5 @@ class NatAndTcpFallbackTest {
     assertThat(logic.step(moved, observe(moved), HolePuncher.ATTEMPT_MILLIS + 6_000).actions())
         .singleElement()
         .isInstanceOf(IkeDaemonAction.Initiate.class);
-  }
-
-  @Test
-  void usesTcpOnlyWhileTcpRespondsAndUdpDoesNot() {
-    var shapes =
-        IntStream.of(1, 2)
-            .mapToObj(number -> new NodeShape(number, "site" + number, Attachment.NATED))
-            .toList();
-    var plan =
-        Fabrics.plan(1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
-    var endpoint =
-        new IkeEndpoint(
-            TcpFallbackPlanRewriter.loopbackAddress(peer(plan, 0)), TcpFallbackPlanRewriter.PORT);
-
-    assertThat(runProbes(plan, 0, _ -> false).udpBlocked())
-        .as("neither UDP nor TCP responds")
-        .isEmpty();
-    assertThat(runProbes(plan, 10_000, _ -> true).udpBlocked())
-        .as("both UDP and TCP respond")
-        .isEmpty();
-    var decision = runProbes(plan, 20_000, probe -> probe.equals(endpoint) || probe.port() == 500);
-    assertThat(decision.udpBlocked()).containsExactly(subject(0));
-    assertThat(decision.natTraversal().tcpForwards())
-        .containsEntry(endpoint, new IkeEndpoint(Fabrics.underlay(0), 443));
-
-    var byTcp = TcpFallbackPlanRewriter.of(plan, decision.udpBlocked());
-    assertThat(peer(byTcp, 0).connection())
-        .returns(List.of(endpoint.address()), Connection::remoteAddresses);
-    assertThat(runProbes(byTcp, 30_000, probe -> probe.port() == 500).udpBlocked())
-        .contains(subject(0));
-    assertThat(runProbes(byTcp, 40_000, _ -> true).udpBlocked()).isEmpty();
-  }
-
-  @Test
-  void ignoresTcpRepliesBufferedDuringOutage() {
-    var shapes =
-        List.of(
-            new NodeShape(1, "site1", Attachment.NATED),
-            new NodeShape(2, "site2", Attachment.NATED));
-    var plan =
-        Fabrics.plan(1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
-    var endpoint =
-        new IkeEndpoint(
-            TcpFallbackPlanRewriter.loopbackAddress(peer(plan, 0)), TcpFallbackPlanRewriter.PORT);
-    var _ = runProbes(plan, 0, _ -> false);
-
-    IntStream.range(0, 2 * ConnectorFallbackPortDetector.REQUIRED_REPLIES)
-        .forEach(_ -> logic.onIkeProbeReply(endpoint, 9_500));
-
-    var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
-    assertThat(logic.step(plan, nothing, 9_600).udpBlocked()).isEmpty();
-  }
-
-  /** Runs ten seconds of IKE probes without any tunnel, and returns the last decision. */
-  private PathSelectionResult runProbes(
-      NodeNetworkPlan plan, long from, Predicate<IkeEndpoint> answers) {
-    var nothing = new IkeSaAndRouteSnapshot(List.of(), List.of(), new TreeSet<>());
-    for (long now = from; now < from + 9_000; now += 1_000) {
-      for (var probe : logic.step(plan, nothing, now).ikeProbeTargets()) {
-        if (answers.test(probe)) {
-          logic.onIkeProbeReply(probe, now);
-        }
-      }
-    }
-    return logic.step(plan, nothing, from + 9_000);
   }
 }

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.plan;
+
+import java.util.List;
+import java.util.Map;
+import io.selvedge.model.RecordSubjectId;
+import org.jspecify.annotations.Nullable;
+import java.util.LinkedHashSet;
+import io.selvedge.model.IpAddress;
+import java.util.Set;
+
+/**
+ * The inputs of the planner that a node observes itself, instead of reading them from records.
+ *
+ * @param connectors the choice for each connector, by name
+ * @param reachable the peers to which the node has a path
+ * @param unresponsive the addresses of connectors that do not respond through another CNI plugin
+ */
+public record LocalConditions(
+    Map<String, ConnectorChoice> connectors,
+    SelectedUplinks uplinks,
+    UnderlayPrefixesAndRoutes underlay,
+    Set<RecordSubjectId> reachable,
+    Set<IpAddress> unresponsive) {
+  public static final LocalConditions UNKNOWN =
+      new LocalConditions(
+          Map.of(),
+          SelectedUplinks.HOST_ROUTES,
+          UnderlayPrefixesAndRoutes.UNKNOWN,
+          Set.of(),
+          Set.of());
+
+  /**
+   * Returns the addresses that the node may use, starting with those that a selected uplink or a
+   * specific route reaches. NAT64 adds an IPv6 address for an IPv4 address.
+   */
+  List<IpAddress> usable(List<IpAddress> addresses) {
+    var usable = new LinkedHashSet<IpAddress>();
+    addresses.stream().filter(underlay::hasSpecificRoute).forEach(usable::add);
+    for (var uplink : uplinks.selected()) {
+      addresses.stream().filter(uplink.address()::hasFamilyOf).forEach(usable::add);
+      if (uplinks.nat64() instanceof Nat64Prefix nat64 && uplink.address().isV6()) {
+        addresses.stream().filter(each -> !each.isV6()).map(nat64::embed).forEach(usable::add);
+      }
+    }
+    if (uplinks.barred().isEmpty()) { // The host's routes could lead to an exhausted uplink.
+      usable.addAll(addresses);
+    }
+    return List.copyOf(usable);
+  }
+
+  /** Returns the local address from which to reach an address, or null if the host decides. */
+  @Nullable IpAddress source(IpAddress to) {
+    return uplinks.managed().isEmpty() || underlay.hasSpecificRoute(to)
+        ? null
+        : uplinks.selected().stream()
+            .map(Uplink::address)
+            .filter(to::hasFamilyOf)
+            .findFirst()
+            .orElse(null);
+  }
+}
