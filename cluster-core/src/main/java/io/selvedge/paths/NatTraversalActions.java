@@ -20,6 +20,7 @@ import java.util.SortedSet;
  *     mapped to the local address that serves it
  * @param forwards each loopback UDP endpoint, mapped to the connector's endpoint to which
  *     its datagrams are forwarded
+ * @param serverNames the host name of each endpoint whose connector has one
  * @param uplinks the local addresses from which to reach connectors; empty if the host's routes
  *     decide
  * @param tcpPort the port on which to accept TCP-encapsulated tunnels; 0 for none
@@ -29,6 +30,7 @@ public record NatTraversalActions(
     SortedSet<IpAddress> stunServers,
     Map<IpAddress, IpAddress> stunClients,
     Map<IkeEndpoint, ConnectorEndpoint> forwards,
+    Map<ConnectorEndpoint, String> serverNames,
     Set<IpAddress> uplinks,
     int tcpPort) {
   public NatTraversalActions {

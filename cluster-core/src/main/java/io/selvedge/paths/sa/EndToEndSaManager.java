@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
@@ -64,6 +65,12 @@ public final class EndToEndSaManager {
       List<IkeDaemonAction> actions) {
     var connection = Objects.requireNonNull(tunnel.connection());
     var sas = IkeSaQueries.of(connection.name(), observed.with(tunnel));
+    // A relay can make both ends adopt a port whose packets their filters drop.
+    var planned = new IkeEndpoint(tunnel.address(), connection.remotePort());
+    sas.stream()
+        .filter(sa -> IkeSaQueries.isUsable(sa) && !IkeEndpoint.at(sa).equals(planned))
+        .forEach(sa ->
+            actions.add(SaReconciler.terminate(tunnel.daemon(), sa, "its endpoint is not planned")));
     var newest =
         sas.stream().filter(IkeSaQueries::isUsable).reduce(IkeSa::preferredForSending).orElse(null);
     long in = sas.stream().mapToLong(IkeSaQueries::packetsIn).sum();

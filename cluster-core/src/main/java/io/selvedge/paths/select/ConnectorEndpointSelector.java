@@ -36,9 +36,11 @@ public final class ConnectorEndpointSelector {
   private final ProbeReplyLog log;
   private final Map<String, ConnectorEndpointStateMachine> machines = new TreeMap<>();
   private final Set<String> planned = new TreeSet<>();
+  private final Map<ConnectorEndpoint, String> serverNames = new HashMap<>();
   private final Set<String> suspended = new HashSet<>();
   private Set<Transport> transports = EnumSet.range(Transport.UDP, Transport.TLS);
   private boolean isTrialEstablished;
+  private boolean lacksTransport;
 
   ConnectorEndpointSelector(ProbeReplyLog log) {
     this.log = log;
@@ -65,8 +67,10 @@ public final class ConnectorEndpointSelector {
     var probes = new ArrayList<IkeEndpoint>();
     var lookups = new TreeMap<String, List<String>>();
     IpAddress trialAddress = null;
+    lacksTransport = false;
     planned.clear();
     suspended.clear();
+    serverNames.clear();
     var connectors =
         plan.peersOf(PeerTunnelPlan.IkeDaemon.RELAY)
             .filter(peer -> peer.alternates().endpoints() != null)
@@ -81,6 +85,7 @@ public final class ConnectorEndpointSelector {
           endpoints.candidates().stream()
               .filter(each -> transports.contains(each.transport()))
               .toList();
+      lacksTransport |= allowed.isEmpty();
       var inputs =
           new ConnectorEndpointStateMachine.Inputs(
               peer,
@@ -92,6 +97,9 @@ public final class ConnectorEndpointSelector {
                   && connectors.stream().allMatch(each -> each.trial() == null));
       if (machine.step(inputs, now, probes)) {
         lookups.put(peer.name(), endpoints.hosts());
+      }
+      if (!endpoints.hosts().isEmpty()) {
+        machine.active().forEach(each -> serverNames.put(each, endpoints.hosts().getFirst()));
       }
       if (machine.isPaused(now) || !endpoints.current().equals(machine.choice().current())) {
         suspended.add(peer.name());
@@ -144,6 +152,11 @@ public final class ConnectorEndpointSelector {
     return suspended.contains(peer.name());
   }
 
+  /** Returns whether a connector offers none of the allowed transports. */
+  public boolean lacksTransport() {
+    return lacksTransport;
+  }
+
   boolean isSettled() {
     return active().allMatch(ConnectorEndpointStateMachine::isSettled);
   }
@@ -156,6 +169,10 @@ public final class ConnectorEndpointSelector {
         .filter(ConnectorEndpoint::isForwarded)
         .forEach(each -> forwards.put(ConnectorEndpointStateMachine.tunnelOf(each), each));
     return forwards;
+  }
+
+  Map<ConnectorEndpoint, String> serverNames() {
+    return Map.copyOf(serverNames);
   }
 
   /** Returns the endpoints that have worked, most recent first, by connector name. */

@@ -143,6 +143,7 @@ public final class TunnelPathSelector {
             natDiscovery.step(plan, observed, unresponsive, link, now),
             NatDiscovery.stunClients(plan, observed),
             endpoints.forwards(),
+            endpoints.serverNames(),
             relays.connectors().stream()
                 .flatMap(peer -> Stream.ofNullable(peer.alternates().endpoints()))
                 .flatMap(each -> Stream.ofNullable(each.source()))

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param bridge the CNI bridge of the local pods
  * @param reservedPorts the ports on which the node itself listens, which no NodePort may use
  * @param ownCluster on a node with the overlay, the prefixes that are not those of other clusters
+ * @param underlay the host's own networks that overlap the ranges
  */
 public record ServiceProxyNodeConfig(
     SortedSet<Cidr> ranges,
@@ -34,11 +35,12 @@ public record ServiceProxyNodeConfig(
     SortedSet<String> tunnels,
     String bridge,
     SortedSet<Integer> reservedPorts,
-    SortedSet<Cidr> ownCluster) {
+    SortedSet<Cidr> ownCluster,
+    SortedSet<Cidr> underlay) {
   /** The empty configuration for a node whose pods use another CNI plugin. */
   static final ServiceProxyNodeConfig OTHER_CNI =
       new ServiceProxyNodeConfig(
-          new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>(), new TreeSet<>());
+          new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
 
   /**
    * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default ports
@@ -64,6 +66,7 @@ public record ServiceProxyNodeConfig(
     tunnels = ImmutableCopies.sortedSet(tunnels);
     reservedPorts = ImmutableCopies.sortedSet(reservedPorts);
     ownCluster = Collections.unmodifiableSortedSet(Cidr.merged(ownCluster));
+    underlay = Collections.unmodifiableSortedSet(Cidr.merged(underlay));
   }
 
   /**
@@ -93,8 +96,12 @@ public record ServiceProxyNodeConfig(
       ports.addAll(List.of(fixed.controlPort(), fixed.gatewayPort(), fixed.clusterPort()));
       ports.addAll(fixed.authorityPorts());
     }
+    var underlay = new TreeSet<Cidr>();
+    plan.resources(PacketFilterResource.OverlappingUnderlayPrefix.class)
+        .forEach(each -> underlay.add(each.cidr()));
+    underlay.removeIf(each -> !each.overlapsAny(ranges));
     return new ServiceProxyNodeConfig(
-        ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports, ownCluster);
+        ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports, ownCluster, underlay);
   }
 
   /** Returns the node's gateway addresses in its pod CIDRs, one per IP family. */

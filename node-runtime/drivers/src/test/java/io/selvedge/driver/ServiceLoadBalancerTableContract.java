@@ -29,6 +29,7 @@ public abstract class ServiceLoadBalancerTableContract {
           new TreeSet<>(List.of("ipsec0", "ipsec1")),
           "cni0",
           new TreeSet<>(List.of(53, 4500)),
+          new TreeSet<>(),
           new TreeSet<>());
 
   private static final ServiceFrontend IPV4_FRONTEND =

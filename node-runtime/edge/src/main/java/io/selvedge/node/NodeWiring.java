@@ -2,8 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
+import io.selvedge.membership.ReloadingTlsContext;
+import java.util.Objects;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.node.paths.TunnelSockets;
+import java.util.concurrent.atomic.AtomicReference;
 import io.selvedge.node.paths.HostConnectorDiscovery;
-import io.selvedge.node.paths.ConnectorDiscovery;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
@@ -148,6 +152,18 @@ record NodeWiring(
 
   @Override
   public Behavior<PathControllerActor.Command> paths(Consumer<NodeAgentInputEvent> core) {
+    var connector = settings.connector();
+    var context = new AtomicReference<ReloadingTlsContext>();
+    var sockets =
+        new TunnelSockets(
+            connector.proxy(),
+            connector.credentials(),
+            () -> {
+              if (context.get() == null) { // Only a connector needs it, and only for TLS clients.
+                context.set(new ReloadingTlsContext(TlsStores.in(settings.enrollment())));
+              }
+              return Objects.requireNonNull(context.get()).get();
+            });
     return PathControllerActor.create(
         new TunnelPathController.Dependencies(
             daemons.relayBackend(),
@@ -167,9 +183,9 @@ record NodeWiring(
                     new ProbeRateController(MonotonicClock::nowMillis)),
             UdpIkeProber::new,
             reflected ->
-                new HostNatTraversal(settings.stunPort(), reflected, statusRegistry.problems()),
+                new HostNatTraversal(settings.stunPort(), sockets, reflected, statusRegistry.problems()),
             new HostConnectorDiscovery(
-                settings.dataDir(), ConnectorDiscovery.NONE.transports(), statusRegistry),
+                settings.dataDir(), connector.transports(), statusRegistry),
             activity,
             InstantSource.system()),
         statusRegistry,

@@ -29,6 +29,7 @@ public final class NodeMain extends CommandGroup {
           "cert",
           "revoke",
           "swanctl",
+          "try-connector",
           "support-bundle",
           "status",
           "doctor",
@@ -105,6 +106,7 @@ public final class NodeMain extends CommandGroup {
       case "join" -> new JoinCommand();
       case "cert" -> new CertCommand();
       case "revoke" -> new LocalRevokeCommand();
+      case "try-connector" -> new TryConnectorCommand();
       case "swanctl" -> new SwanctlCommand();
       case "support-bundle" -> new SupportBundleCommand();
       case "status" -> new LocalStatusCommand();

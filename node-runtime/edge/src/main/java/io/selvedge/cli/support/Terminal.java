@@ -137,13 +137,13 @@ public final class Terminal {
 
   /**
    * Returns a line for each problem, and one for its fix. Errors start with '!', and warnings with
-   * '-'. The wide format adds the details.
+   * '-'. The wide format adds the details, which a failed tunnel always has.
    */
   public static String problems(List<Problem> problems) {
     var text = new StringBuilder();
     for (var each : problems) {
       text.append(each.isError() ? "! " : "- ").append(each.message()).append('\n');
-      if (isWide()) {
+      if (isWide() || each.code().equals("tunnel")) {
         each.details().forEach(line -> text.append("    ").append(line).append('\n'));
       }
       if (!each.fix().isEmpty()) {

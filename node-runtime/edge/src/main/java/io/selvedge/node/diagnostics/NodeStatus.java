@@ -73,7 +73,7 @@ public record NodeStatus(
    * @param relay the relaying node, if the path is relay
    * @param standby for a connector, whether another connector currently forwards this node's
    *     traffic
-   * @param transport udp or tcp
+   * @param transport udp, tcp, tls or proxy
    * @param postQuantum whether the tunnel to the peer itself has a post-quantum key exchange
    * @param lossPercent the share of the recent probes without a reply, not counting outages
    * @param fault the first problem that blocks packets

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.Problem;
 import io.selvedge.disk.AtomicFile;
 import java.util.stream.Stream;
 import io.selvedge.node.status.NodeStatusRegistry;
@@ -125,5 +126,20 @@ public final class HostConnectorDiscovery implements ConnectorDiscovery {
   @Override
   public void publish(Map<String, Map<ConnectorEndpoint, String>> failures) {
     status.connectorFailures().set(failures);
+  }
+
+  @Override
+  public void onTransportsUnavailable(boolean unavailable) {
+    if (unavailable) {
+      status
+          .problems()
+          .set(
+              "connector-transport",
+              Problem.warning(
+                  "selvedge.node.connector.transport needs a TCP port, so the tunnels use UDP",
+                  "set the Fabric's spec.connectorTCPPort"));
+    } else {
+      status.problems().clear("connector-transport");
+    }
   }
 }

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class HostNatTraversal implements NatTraversal {
 
   private final int stunPort;
+  private final TunnelSockets sockets;
   private final Consumer<StunResult> onStunResult;
   private final ActiveProblems problems;
   private final StunServer stun;
@@ -41,7 +42,8 @@ public final class HostNatTraversal implements NatTraversal {
    * @param problems receives a fault for each port that cannot be opened
    */
   public HostNatTraversal(
-      int stunPort, Consumer<StunResult> onStunResult, ActiveProblems problems) {
+      int stunPort, TunnelSockets sockets, Consumer<StunResult> onStunResult, ActiveProblems problems) {
+    this.sockets = sockets;
     this.stunPort = stunPort;
     this.onStunResult = onStunResult;
     this.problems = problems;
@@ -59,7 +61,7 @@ public final class HostNatTraversal implements NatTraversal {
         "tcp-encap",
         "loopback UDP port %d",
         ConnectorEndpoint.LOOPBACK_PORT,
-        () -> updateForwarders(actions.forwards()));
+        () -> updateForwarders(actions));
     attempt(
         "tcp",
         "TCP port %d (the Fabric's connectorTCPPort)",
@@ -110,7 +112,8 @@ public final class HostNatTraversal implements NatTraversal {
     }
   }
 
-  private void updateForwarders(Map<IkeEndpoint, ConnectorEndpoint> desired) throws IOException {
+  private void updateForwarders(NatTraversalActions actions) throws IOException {
+    var desired = actions.forwards();
     Map.copyOf(forwarders)
         .forEach((at, client) -> {
           if (!client.forwardsTo(desired.get(at))) {
@@ -120,7 +123,10 @@ public final class HostNatTraversal implements NatTraversal {
         });
     for (var client : desired.entrySet()) {
       if (!forwarders.containsKey(client.getKey())) {
-        forwarders.put(client.getKey(), new TunnelForwarder(client.getKey(), client.getValue()));
+        var to = client.getValue();
+        var name = actions.serverNames().getOrDefault(to, "");
+        forwarders.put(
+            client.getKey(), new TunnelForwarder(client.getKey(), to, () -> sockets.connect(to, name)));
       }
     }
   }
@@ -131,7 +137,7 @@ public final class HostNatTraversal implements NatTraversal {
       tcpServer = null;
     }
     if (tcpServer == null && port != 0) {
-      tcpServer = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT);
+      tcpServer = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT, sockets);
     }
   }
 

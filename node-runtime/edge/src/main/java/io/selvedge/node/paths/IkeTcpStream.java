@@ -40,7 +40,6 @@ final class IkeTcpStream implements DatagramConnection {
   private static final int MAX_IDLE_TIMEOUTS = 6;
 
   private static final int MAX_UNANSWERED = 4;
-  private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
   private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
 
   /**
@@ -58,31 +57,32 @@ final class IkeTcpStream implements DatagramConnection {
 
   private volatile long suspectAt = System.nanoTime();
 
-  private IkeTcpStream(Socket socket) throws IOException {
+  /**
+   * Creates a stream.
+   *
+   * @param outer the socket itself, or the TLS socket on top of it. Only the former is closed,
+   *     because closing TLS can block.
+   */
+  private IkeTcpStream(Socket socket, Socket outer) throws IOException {
     this.socket = socket;
     socket.setTcpNoDelay(true);
     socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     socket.setSendBufferSize(SEND_BUFFER_SIZE);
-    this.in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-    this.out = socket.getOutputStream();
+    this.in = new DataInputStream(new BufferedInputStream(outer.getInputStream()));
+    this.out = outer.getOutputStream();
   }
 
-  static IkeTcpStream connect(InetSocketAddress to) throws IOException {
-    var socket = new Socket(Proxy.NO_PROXY);
-    try {
-      socket.connect(to, CONNECT_TIMEOUT_MILLIS);
-      var stream = new IkeTcpStream(socket);
-      stream.out.write(PREFIX);
-      return stream;
-    } catch (IOException failed) {
-      socket.close();
-      throw failed;
-    }
+  static IkeTcpStream connected(Socket socket, Socket outer) throws IOException {
+    var stream = new IkeTcpStream(socket, outer);
+    stream.out.write(PREFIX);
+    return stream;
   }
 
-  static IkeTcpStream accepted(Socket socket) throws IOException {
-    var stream = new IkeTcpStream(socket);
-    if (!Arrays.equals(stream.in.readNBytes(PREFIX.length), PREFIX)) {
+  /** Checks the prefix, of which the caller has already read {@code skipped} bytes. */
+  static IkeTcpStream accepted(Socket socket, Socket outer, int skipped) throws IOException {
+    var stream = new IkeTcpStream(socket, outer);
+    var rest = Arrays.copyOfRange(PREFIX, skipped, PREFIX.length);
+    if (!Arrays.equals(stream.in.readNBytes(rest.length), rest)) {
       throw new IOException("the TCP connection does not start with the IKETCP prefix (RFC 9329)");
     }
     return stream;

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts TCP-encapsulated tunnels (RFC 9329) on a connector and forwards their datagrams to the
+ * Accepts TCP-encapsulated tunnels (RFC 9329), with or without TLS, on a connector and forwards their datagrams to the
  * local IKE daemon, which authenticates clients as usual. A client counts as unauthenticated until
  * the daemon sends ESP to it. The number of unauthenticated connections is limited, and a new
  * connection evicts the oldest.
@@ -40,6 +40,7 @@ final class TcpEncapServer implements Closeable {
    */
   static final int MAX_UNAUTHENTICATED_PER_SOURCE = 128;
 
+  private final TunnelSockets tunnels;
   private final ServerSocket server;
   private final InetSocketAddress daemon;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
@@ -47,7 +48,8 @@ final class TcpEncapServer implements Closeable {
   /** The unauthenticated connections and their source prefixes, oldest first. */
   private final SequencedMap<Socket, Cidr> unauthenticated = new LinkedHashMap<>();
 
-  TcpEncapServer(int port, int daemonPort) throws IOException {
+  TcpEncapServer(int port, int daemonPort, TunnelSockets tunnels) throws IOException {
+    this.tunnels = tunnels;
     this.server = new ServerSocket(port, MAX_UNAUTHENTICATED);
     this.daemon = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), daemonPort);
     Thread.ofVirtual().name("ike-tcp").start(this::accept);
@@ -97,7 +99,7 @@ final class TcpEncapServer implements Closeable {
 
   private void serve(Socket socket) {
     try (socket;
-        var stream = IkeTcpStream.accepted(socket);
+        var stream = tunnels.accept(socket);
         var udp = UdpChannels.bound(source(socket))) {
       udp.connect(daemon);
       Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));

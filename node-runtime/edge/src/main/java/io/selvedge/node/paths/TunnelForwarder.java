@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.file.IoSupplier;
 import io.selvedge.model.TextFormatting;
 import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.Bytes;
@@ -44,11 +45,13 @@ final class TunnelForwarder implements Closeable {
 
   private final DatagramChannel channel;
   private final ConnectorEndpoint connector;
+  private final IoSupplier<DatagramConnection> connections;
   private final Map<InetSocketAddress, BlockingQueue<Bytes>> queues = new ConcurrentHashMap<>();
   private final Set<DatagramConnection> streams = ConcurrentHashMap.newKeySet();
   private volatile @Nullable String failure;
 
-  TunnelForwarder(IkeEndpoint local, ConnectorEndpoint connector) throws IOException {
+  TunnelForwarder(IkeEndpoint local, ConnectorEndpoint connector, IoSupplier<DatagramConnection> connections) throws IOException {
+    this.connections = connections;
     this.channel = UdpChannels.bound(UdpChannels.of(local));
     this.connector = connector;
     DatagramListener.start(channel, "ike-forwarder", IkeTcpStream.DATAGRAM_MAX, this::received);
@@ -93,9 +96,7 @@ final class TunnelForwarder implements Closeable {
 
   private DatagramConnection connect() throws IOException {
     try {
-      var to = UdpChannels.of(new IkeEndpoint(connector.address(), connector.port()));
-      var connection =
-          connector.transport().isStream() ? IkeTcpStream.connect(to) : UdpConnection.open(to);
+      var connection = connections.get();
       failure = null;
       return connection;
     } catch (IOException failed) {

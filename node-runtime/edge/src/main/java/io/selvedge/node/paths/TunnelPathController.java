@@ -434,6 +434,7 @@ public final class TunnelPathController implements AutoCloseable {
     var failures = endpoints.failures(millis.getAsLong());
     failures.values().forEach(all -> all.replaceAll(traversal::explain));
     deps.discovery().publish(failures);
+    deps.discovery().onTransportsUnavailable(endpoints.lacksTransport());
   }
 
   /**

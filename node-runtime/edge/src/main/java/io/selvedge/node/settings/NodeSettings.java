@@ -119,6 +119,7 @@ public record NodeSettings(
     var _ = ServiceSettings.of(config);
     var _ = DnsSettings.of(config);
     var _ = UplinkSettings.of(config);
+    var _ = ConnectorSettings.of(config);
     var _ = disabledChecks(config);
     var _ = port(config, "stun-port");
     var _ = config.getBoolean("authority.services");
@@ -227,6 +228,10 @@ public record NodeSettings(
 
   public UplinkSettings uplinks() {
     return UplinkSettings.of(all);
+  }
+
+  public ConnectorSettings connector() {
+    return ConnectorSettings.of(all);
   }
 
   public DnsSettings dns() {

@@ -59,8 +59,8 @@ public record PlanningFaultReporter(ActiveProblems problems) {
                 "this host's network conflicts with the fabric: " + overlaps,
                 "renumber the host's network")
             .withDetails(
-                "fabric nodes and the pods of other clusters in that range are unreachable",
-                "a new fabric can use a different fabricCIDR"));
+                "in the Service range, a cluster IP hides the machine with the same address",
+                "in any other range, the nodes and pods with those addresses are unreachable"));
   }
 
   /**

@@ -2,6 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.membership.ReloadingTlsContext;
+import io.selvedge.membership.TlsStores;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.TlsIdentity;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.io.TempDir;
+import java.time.Instant;
+import java.security.SecureRandom;
+import java.net.ServerSocket;
 import io.selvedge.plan.ConnectorEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -36,6 +50,8 @@ class StunAndTcpEncapTest {
       return socket.getLocalPort();
     }
   }
+
+  @TempDir private Path directory;
 
   @Test
   void stunServerRespondsOnlyToKnownPeers() throws Exception {
@@ -74,12 +90,15 @@ class StunAndTcpEncapTest {
     assertThat(StunMessage.read(response, id, LOOPBACK)).isNull();
   }
 
-  @Test
-  void preservesDatagramBoundariesAndDropsKeepalives() throws IOException {
+  @ParameterizedTest
+  @EnumSource(names = {"TCP", "TLS", "PROXY"})
+  void preservesDatagramBoundariesAndDropsKeepalives(ConnectorEndpoint.Transport transport) throws IOException {
     var udpEndpoint = new IkeEndpoint(LOOPBACK, freePort());
+    AtomicFile.writeSecret(directory.resolve("credentials"), "user:secret\n");
     try (var daemon = new DatagramSocket(0);
-        var server = new TcpEncapServer(0, daemon.getLocalPort());
-        var _ = new TunnelForwarder(udpEndpoint, new ConnectorEndpoint(ConnectorEndpoint.Transport.TCP, LOOPBACK.toString(), server.port()));
+        var server = new TcpEncapServer(0, daemon.getLocalPort(), sockets(null));
+        var proxy = startProxy();
+        var _ = forwarder(udpEndpoint, transport, server.port(), proxy);
         var sender = new DatagramSocket()) {
       daemon.setSoTimeout(10_000);
       sender.setSoTimeout(10_000);
@@ -98,8 +117,76 @@ class StunAndTcpEncapTest {
   }
 
   @Test
+  void namesTheCredentialsFileButNotItsContentWhenTheProxyRefuses() throws IOException {
+    AtomicFile.writeSecret(directory.resolve("credentials"), "user:mistyped");
+    var to = new ConnectorEndpoint(ConnectorEndpoint.Transport.PROXY, "hub.example", 443);
+    try (var proxy = startProxy()) {
+      assertThatThrownBy(() -> sockets(proxy).connect(to, ""))
+          .hasMessage(
+              "the proxy responded with status 407; write USER:PASSWORD to "
+                  + directory.resolve("credentials"));
+    }
+  }
+
+  private TunnelForwarder forwarder(
+      IkeEndpoint local, ConnectorEndpoint.Transport transport, int port, ServerSocket proxy)
+      throws IOException {
+    var to = new ConnectorEndpoint(transport, LOOPBACK.toString(), port);
+    return new TunnelForwarder(local, to, () -> sockets(proxy).connect(to, "hub.example"));
+  }
+
+  private TunnelSockets sockets(@Nullable ServerSocket proxy) {
+    return new TunnelSockets(
+        proxy == null ? null : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
+        directory.resolve("credentials"),
+        () -> {
+          var random = new SecureRandom();
+          var keys = IkeKeys.generate(random);
+          var ca = CertificateAuthority.create("test", Instant.now(), random);
+          var subject = new CertificateAuthority.CertificateSubject("test", "node", LOOPBACK);
+          var certificate = ca.issue(subject, keys.ikeKey(), Instant.now(), random);
+          var identity = new TlsIdentity(keys.privateKey(), certificate, ca.certificate());
+          return new ReloadingTlsContext(TlsStores.write(directory, identity, random)).get();
+        });
+  }
+
+  /** Starts an HTTP proxy that serves one request, and requires the login {@code user:secret}. */
+  private static ServerSocket startProxy() throws IOException {
+    var proxy = new ServerSocket(0, 1, LOOPBACK.toInetAddress());
+    Thread.startVirtualThread(() -> {
+      try (var client = proxy.accept()) {
+        var request = new StringBuilder();
+        while (!request.toString().endsWith("\r\n\r\n")) {
+          request.append((char) client.getInputStream().read());
+        }
+        boolean allowed = request.toString().contains("Proxy-Authorization: Basic dXNlcjpzZWNyZXQ=");
+        var response = "HTTP/1.1 " + (allowed ? 200 : 407) + " Reason\r\n\r\n";
+        client.getOutputStream().write(response.getBytes(StandardCharsets.US_ASCII));
+        if (allowed) {
+          int port = Integer.parseInt(request.toString().split("[ :]", -1)[2]);
+          try (var server = new Socket(LOOPBACK.toInetAddress(), port)) {
+            Thread.startVirtualThread(() -> copy(server, client));
+            copy(client, server);
+          }
+        }
+      } catch (IOException _) {
+        // The test has ended.
+      }
+    });
+    return proxy;
+  }
+
+  private static void copy(Socket from, Socket to) {
+    try {
+      from.getInputStream().transferTo(to.getOutputStream());
+    } catch (IOException _) {
+      // The test has ended.
+    }
+  }
+
+  @Test
   void closesConnectionThatUsesAnotherProtocol() throws IOException {
-    try (var server = new TcpEncapServer(0, freePort());
+    try (var server = new TcpEncapServer(0, freePort(), sockets(null));
         var socket = new Socket(LOOPBACK.toInetAddress(), server.port())) {
       socket.setSoTimeout(5_000);
       socket.getOutputStream().write("GET / ".getBytes(StandardCharsets.US_ASCII));
@@ -110,7 +197,7 @@ class StunAndTcpEncapTest {
   @Test
   void evictsOldestUnverifiedConnectionAtLimit() throws IOException {
     var sockets = new ArrayList<Socket>();
-    try (var server = new TcpEncapServer(0, freePort())) {
+    try (var server = new TcpEncapServer(0, freePort(), sockets(null))) {
       for (int i = 0; i <= TcpEncapServer.MAX_UNAUTHENTICATED_PER_SOURCE; i++) {
         sockets.add(new Socket(LOOPBACK.toInetAddress(), server.port()));
       }

@@ -345,6 +345,9 @@ record ServiceNftRules(
         lines(
             perFamily(flagged(Flag.OTHER_PROXY) + " return"),
             List.of("ct direction reply return"),
+            baseConfig.underlay().stream()
+                .map(lan -> "%s daddr %s return".formatted(lan.isV6() ? "ip6" : "ip", lan))
+                .toList(),
             // Drop invalid TCP segments. They are not translated, and a reset would
             // abort their connection.
             List.of("meta l4proto tcp ct state invalid drop", "goto send_reject")));

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// Copyright the Selvedge authors
+package io.selvedge.node.paths;
+
+import io.selvedge.plan.ConnectorEndpoint;
+import org.jspecify.annotations.Nullable;
+import java.io.IOException;
+import java.util.List;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import io.selvedge.file.IoSupplier;
+import io.selvedge.file.SecretFile;
+import java.net.InetSocketAddress;
+import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.net.Proxy;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayInputStream;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.Base64;
+import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * Opens the connections of forwarded tunnels. TLS only lets a tunnel pass firewalls, and is not
+ * authenticated: IKE authenticates both ends, and ESP encrypts all packets (RFC 9329, appendix A).
+ *
+ * @param proxy the unresolved address of the HTTP proxy, or null
+ * @param credentials the optional file with {@code USER:PASSWORD} for the proxy
+ * @param certificate supplies the certificate that a connector presents
+ */
+public record TunnelSockets(
+    @Nullable InetSocketAddress proxy, Path credentials, IoSupplier<SSLContext> certificate) {
+  private static final int TIMEOUT_MILLIS = 10_000;
+  private static final int MAX_HEADER_BYTES = 8_192;
+  private static final int TLS_HANDSHAKE = 22;
+
+  /**
+   * Connects to an endpoint.
+   *
+   * @param serverName the name to announce in TLS, for firewalls that allow by name; may be empty
+   */
+  DatagramConnection connect(ConnectorEndpoint to, String serverName) throws IOException {
+    var via = to.transport() == Transport.PROXY ? proxy : null;
+    var address =
+        via == null
+            ? new InetSocketAddress(to.host(), to.port())
+            : new InetSocketAddress(via.getHostString(), via.getPort());
+    if (!to.transport().isStream()) {
+      return UdpConnection.open(address);
+    }
+    var socket = new Socket(Proxy.NO_PROXY);
+    try {
+      socket.connect(address, TIMEOUT_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
+      if (via != null) {
+        requestTunnel(socket, to);
+      }
+      return IkeTcpStream.connected(
+          socket, to.transport() == Transport.TCP ? socket : secure(socket, to, serverName));
+    } catch (IOException failed) {
+      socket.close();
+      throw failed;
+    }
+  }
+
+  /** Sends {@code CONNECT} (RFC 9110, 9.3.6). The JDK's own client disables basic authentication. */
+  private void requestTunnel(Socket socket, ConnectorEndpoint to) throws IOException {
+    var target = (to.host().contains(":") ? "[" + to.host() + "]" : to.host()) + ":" + to.port();
+    var request = "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
+    if (Files.exists(credentials)) {
+      var secret = SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8);
+      request += "Proxy-Authorization: Basic " + Base64.getEncoder().encodeToString(secret) + "\r\n";
+    }
+    socket.getOutputStream().write((request + "\r\n").getBytes(StandardCharsets.US_ASCII));
+    var header = new StringBuilder();
+    while (header.indexOf("\r\n\r\n", header.length() - 4) < 0) {
+      int next = socket.getInputStream().read();
+      if (next < 0 || header.length() == MAX_HEADER_BYTES) {
+        throw new IOException("the proxy sent no valid response");
+      }
+      header.append((char) next);
+    }
+    // The rest of the response is omitted, because a proxy may repeat the credentials in it.
+    var status = header.toString().replaceFirst("(?s)HTTP/1\\.. ([0-9]{3}).*|.*", "$1");
+    if (!status.startsWith("2")) {
+      throw new IOException(
+          "the proxy responded with status "
+              + status
+              + (status.equals("407") ? "; write USER:PASSWORD to " + credentials : ""));
+    }
+  }
+
+  private static Socket secure(Socket socket, ConnectorEndpoint to, String serverName)
+      throws IOException {
+    try {
+      var context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {new AnyServer()}, null);
+      var tls = (SSLSocket) context.getSocketFactory().createSocket(socket, to.host(), to.port(), true);
+      if (!serverName.isEmpty()) {
+        var parameters = tls.getSSLParameters();
+        parameters.setServerNames(List.of(new SNIHostName(serverName.replaceFirst("\\.$", ""))));
+        tls.setSSLParameters(parameters);
+      }
+      return tls;
+    } catch (GeneralSecurityException | IllegalArgumentException failed) {
+      throw new IOException("cannot start TLS: " + failed.getMessage(), failed);
+    }
+  }
+
+  /** Reads the start of an incoming connection, which may or may not use TLS. */
+  IkeTcpStream accept(Socket socket) throws IOException {
+    socket.setSoTimeout(TIMEOUT_MILLIS);
+    var first = socket.getInputStream().readNBytes(1);
+    if (first.length == 1 && first[0] == TLS_HANDSHAKE) {
+      var factory = certificate.get().getSocketFactory();
+      return IkeTcpStream.accepted(
+          socket, factory.createSocket(socket, new ByteArrayInputStream(first), true), 0);
+    }
+    return IkeTcpStream.accepted(socket, socket, first.length);
+  }
+
+  private static final class AnyServer implements X509TrustManager {
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType) {}
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
+  }
+}
