@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
+import io.selvedge.plan.LocalConditions;
+import java.util.function.BiFunction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -290,12 +292,12 @@ class ClusterSetSimulationTest {
     var ignoresChanges =
         new BugInjectionHooks() {
           @Override
-          public Function<TrustedFabricView, NodeNetworkPlan> planner(SimNode node) {
+          public BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(SimNode node) {
             var planner = BugInjectionHooks.super.planner(node);
             var plans = new ArrayList<NodeNetworkPlan>();
-            return view -> {
+            return (view, local) -> {
               if (node.world().timeline().now() <= READY) {
-                plans.add(planner.apply(view));
+                plans.add(planner.apply(view, local));
               }
               return plans.getLast();
             };

@@ -40,7 +40,7 @@ public final class PathParsers {
             return OutputStream.nullOutputStream();
           }
         }) {
-      var stream = IkeTcpStream.accepted(socket);
+      var stream = IkeTcpStream.accepted(socket, socket, 0);
       while (true) {
         stream.read();
       }
