@@ -5,6 +5,7 @@ package io.selvedge.model;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+
 /**
  * The ports and host names under which connectors are reachable.
  *
@@ -15,7 +16,8 @@ import java.util.TreeMap;
  *     its own port
  * @param hosts the host names among the public addresses of each connector, by node name
  */
-public record ConnectorPorts(int udp, int tcp, boolean workers, SortedMap<String, List<String>> hosts) {
+public record ConnectorPorts(
+    int udp, int tcp, boolean workers, SortedMap<String, List<String>> hosts) {
   public static final ConnectorPorts DEFAULT = new ConnectorPorts(0, 0, false);
 
   public ConnectorPorts {

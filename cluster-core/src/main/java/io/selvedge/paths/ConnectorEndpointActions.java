@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import java.util.List;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.ConnectorChoice;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import io.selvedge.model.IpAddress;
 
 /**
  * The choice of the connectors' endpoints, and the work that the next choice needs.

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -5,11 +5,9 @@ package io.selvedge.paths;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.KernelIpResource;
 import io.selvedge.plan.PlannedHostResource;
 import java.util.List;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 

@@ -42,7 +42,8 @@ public record PeerPath(
       ConnectorEndpoint.Transport transport,
       boolean postQuantum,
       boolean endToEndBlocked) {
-    public static final Details NONE = new Details(null, false, ConnectorEndpoint.Transport.UDP, false, false);
+    public static final Details NONE =
+        new Details(null, false, ConnectorEndpoint.Transport.UDP, false, false);
   }
 
   public PeerPath withSince(long millis) {

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.IpAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import io.selvedge.model.IpAddress;
 
 /**
  * The choice of the endpoint through which a node reaches one connector.

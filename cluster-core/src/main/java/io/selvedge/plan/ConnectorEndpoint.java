@@ -3,10 +3,10 @@
 package io.selvedge.plan;
 
 import io.selvedge.model.Digests;
-import java.util.Locale;
-import java.util.List;
-import java.nio.ByteBuffer;
 import io.selvedge.model.IpAddress;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Locale;
 
 /**
  * One way to reach a connector.

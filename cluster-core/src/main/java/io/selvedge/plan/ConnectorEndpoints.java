@@ -2,17 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.stream.Stream;
 import io.selvedge.model.IpAddress;
-import org.jspecify.annotations.Nullable;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.Set;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
 import io.selvedge.plan.IpsecResource.Connection;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The endpoints through which a node can reach one connector.

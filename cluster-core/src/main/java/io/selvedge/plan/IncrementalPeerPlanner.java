@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.Arrays;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
@@ -13,6 +12,7 @@ import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.replication.trust.TrustedFabricView.TrustedPayload;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.HashMap;

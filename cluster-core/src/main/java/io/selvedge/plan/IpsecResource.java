@@ -148,15 +148,34 @@ public sealed interface IpsecResource extends HostNetworkResource {
 
     Connection withTrial(TrafficSelectors selectors) {
       return new Connection(
-          localId, localKey, remoteId, remoteKey, remoteAddresses, remotePort, initiator,
-          localSelectors, remoteSelectors, transit, selectors, localAddress, postQuantumOnly, name);
+          localId,
+          localKey,
+          remoteId,
+          remoteKey,
+          remoteAddresses,
+          remotePort,
+          initiator,
+          localSelectors,
+          remoteSelectors,
+          transit,
+          selectors,
+          localAddress,
+          postQuantumOnly,
+          name);
     }
 
     /** Returns the connection that has only the CHILD_SA for trials, with the given selectors. */
     public Connection forTrial(TrafficSelectors selectors) {
       return new Connection(
-              localId, localKey, remoteId + ConnectorEndpoints.TRIAL_SUFFIX, remoteKey,
-              remoteAddresses, remotePort, initiator, selectors.local(), selectors.remote())
+              localId,
+              localKey,
+              remoteId + ConnectorEndpoints.TRIAL_SUFFIX,
+              remoteKey,
+              remoteAddresses,
+              remotePort,
+              initiator,
+              selectors.local(),
+              selectors.remote())
           .requiringPostQuantum(postQuantumOnly);
     }
 

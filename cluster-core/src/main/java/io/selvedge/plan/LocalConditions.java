@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.RecordSubjectId;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import io.selvedge.model.RecordSubjectId;
-import org.jspecify.annotations.Nullable;
-import java.util.LinkedHashSet;
-import io.selvedge.model.IpAddress;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The inputs of the planner that a node observes itself, instead of reading them from records.

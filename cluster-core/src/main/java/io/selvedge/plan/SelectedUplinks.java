@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.Comparator;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PersistentSortedMap;
@@ -11,6 +10,7 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.KernelIpResource.Route;
 import io.selvedge.plan.KernelIpResource.Rule;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -161,8 +161,7 @@ public record SelectedUplinks(
             .flatMap(connector -> connector.remoteAddresses().stream().limit(1))
             .toList();
     return selected.stream()
-        .sorted(
-            Comparator.comparing(each -> used.stream().noneMatch(each.address()::hasFamilyOf)))
+        .sorted(Comparator.comparing(each -> used.stream().noneMatch(each.address()::hasFamilyOf)))
         .toList();
   }
 
@@ -193,8 +192,7 @@ public record SelectedUplinks(
    * punching and forwarded tunnels do not bind to a source address, so they need these routes.
    */
   private void addPeerRoutes(
-      PeerTunnelPlan peer,
-      Map<String, PlannedHostResource<KernelIpResource>> ip) {
+      PeerTunnelPlan peer, Map<String, PlannedHostResource<KernelIpResource>> ip) {
     var punch = peer.alternates().punch();
     Stream.concat(
             peer.remoteAddresses().stream(),

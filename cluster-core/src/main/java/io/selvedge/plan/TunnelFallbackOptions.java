@@ -4,7 +4,6 @@ package io.selvedge.plan;
 
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.NatMapping;
-import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.KernelIpResource.Route;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

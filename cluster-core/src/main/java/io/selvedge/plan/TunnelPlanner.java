@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.Objects;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload.FabricSettings;
@@ -20,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * Plans the tunnel between two nodes from the perspective of one of them. The result depends only
  * on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
-record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSettings config, LocalConditions conditions) {
+record TunnelPlanner(
+    TrustedPayload<FabricSettings> settings,
+    HostNetworkSettings config,
+    LocalConditions conditions) {
   PeerTunnelPlan plan(
       NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
     return switch (peering.kind()) {
@@ -72,13 +75,18 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
             ? IkeWorkerDaemon.of((initiator ? here : there).payload().fabricAddress())
             : null;
     var hosts = fabric.ports().hosts().getOrDefault(there.payload().name(), List.of());
-    var choice = conditions.connectors().getOrDefault(there.payload().name(), ConnectorChoice.DEFAULT);
+    var choice =
+        conditions.connectors().getOrDefault(there.payload().name(), ConnectorChoice.DEFAULT);
     var candidates =
         initiator
             ? ConnectorEndpoints.candidates(
                 fabric,
                 fabric.connectors().getOrDefault(there.node(), List.of()),
-                hosts, port, worker, choice, conditions)
+                hosts,
+                port,
+                worker,
+                choice,
+                conditions)
             : List.<ConnectorEndpoint>of();
     var target = new RemoteTunnelEndpoint(List.of(), port, !candidates.isEmpty());
     var connection =
@@ -89,7 +97,8 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
     var trialAddress = new TreeSet<>(List.of(fabric.fabricCidr().base().asCidr()));
     var reason =
         new PlanEntryExplanation(
-            peering.rule(), List.of(settings.record(), here.grant().record(), there.grant().record()));
+            peering.rule(),
+            List.of(settings.record(), here.grant().record(), there.grant().record()));
     ConnectorEndpoints endpoints = null;
     if (!candidates.isEmpty()) {
       var current = Objects.requireNonNullElse(choice.current(), candidates.getFirst());
@@ -98,9 +107,16 @@ record TunnelPlanner(TrustedPayload<FabricSettings> settings, HostNetworkSetting
         var narrow = connection.forTrial(new TrafficSelectors(here.address(), trialAddress));
         trial =
             new PeerTunnelPlan(
-                there.node(), narrow.remoteId(), peering.kind(), fabric.fabricCidr().base(), List.of(),
-                PathType.DIRECT, through(choice.trial(), narrow), List.of(),
-                new PlanEntryExplanation("tests " + choice.trial(), List.of()), Relayed.NONE);
+                there.node(),
+                narrow.remoteId(),
+                peering.kind(),
+                fabric.fabricCidr().base(),
+                List.of(),
+                PathType.DIRECT,
+                through(choice.trial(), narrow),
+                List.of(),
+                new PlanEntryExplanation("tests " + choice.trial(), List.of()),
+                Relayed.NONE);
       }
       connection = through(current, connection);
       var source =

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import io.selvedge.wire.proto.ConnectorHostsProto;
 import static io.selvedge.wire.ProtobufFieldConverter.address;
 import static io.selvedge.wire.ProtobufFieldConverter.addresses;
 import static io.selvedge.wire.ProtobufFieldConverter.byteString;
@@ -58,6 +57,7 @@ import io.selvedge.wire.proto.ClusterMembershipProto;
 import io.selvedge.wire.proto.ClusterProfileProto;
 import io.selvedge.wire.proto.ClusterRoutesProto;
 import io.selvedge.wire.proto.CommunityProto;
+import io.selvedge.wire.proto.ConnectorHostsProto;
 import io.selvedge.wire.proto.ConnectorProto;
 import io.selvedge.wire.proto.DnsForwardProto;
 import io.selvedge.wire.proto.EndpointProto;
@@ -220,7 +220,8 @@ final class PayloadCodec {
         new ConnectorPorts(
             optionalPort("settings.connector_udp_port", proto.getConnectorUdpPort()),
             optionalPort("settings.connector_tcp_port", proto.getConnectorTcpPort()),
-            proto.getConnectorWorkers(), hosts),
+            proto.getConnectorWorkers(),
+            hosts),
         dns(proto),
         proto.getRequirePostQuantum());
   }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.function.UnaryOperator;
-import java.util.Set;
 import static io.selvedge.plan.HostSettingsBuilder.hostSettings;
 
 import io.selvedge.model.Bytes;
@@ -26,9 +24,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /**
  * Builds the records of test fabrics. Node 0 is the connector, and the other nodes are edges. The
@@ -124,11 +124,13 @@ public final class Fabrics {
   }
 
   /** Returns a copy of the records in which the connectors have other ports. */
-  public static List<DecodedRecord> withPorts(List<DecodedRecord> records, UnaryOperator<ConnectorPorts> change) {
+  public static List<DecodedRecord> withPorts(
+      List<DecodedRecord> records, UnaryOperator<ConnectorPorts> change) {
     return records.stream()
         .map(record ->
             record.payload() instanceof Payload.FabricSettings original
-                ? new DecodedRecord(record.header(), withPorts(original, change.apply(original.ports())))
+                ? new DecodedRecord(
+                    record.header(), withPorts(original, change.apply(original.ports())))
                 : record)
         .toList();
   }
@@ -347,10 +349,14 @@ public final class Fabrics {
 
   /** Returns the plan of a node that has chosen its endpoints and uplinks. */
   public static NodeNetworkPlan plan(
-      int node, TrustedFabricView view, Map<String, ConnectorChoice> choices, SelectedUplinks uplinks) {
+      int node,
+      TrustedFabricView view,
+      Map<String, ConnectorChoice> choices,
+      SelectedUplinks uplinks) {
     return new IncrementalPlanner(subject(node), DEFAULTS)
         .next(
             view,
-            new LocalConditions(choices, uplinks, UnderlayPrefixesAndRoutes.UNKNOWN, Set.of(), Set.of()));
+            new LocalConditions(
+                choices, uplinks, UnderlayPrefixesAndRoutes.UNKNOWN, Set.of(), Set.of()));
   }
 }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-import java.util.Set;
-import io.selvedge.replication.trust.TrustedFabricView;
 import static io.selvedge.plan.Fabrics.subject;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,9 +11,11 @@ import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.KernelIpResource.Route;
+import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -50,14 +50,18 @@ class SelectedUplinksTest {
   @Test
   void keepsPlanOnHostWithSingleUplink() {
     assertThat(
-            plan(new SelectedUplinks(List.of(V4, V6), List.of(), null, false, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN))
+            plan(
+                new SelectedUplinks(List.of(V4, V6), List.of(), null, false, List.of()),
+                UnderlayPrefixesAndRoutes.UNKNOWN))
         .isEqualTo(plan);
   }
 
   @Test
   void bindsOffSiteConnectionsToUplinkAddress() {
     var moved =
-        plan(new SelectedUplinks(List.of(V4), List.of(V4), null, false, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(
+            new SelectedUplinks(List.of(V4), List.of(V4), null, false, List.of()),
+            UnderlayPrefixesAndRoutes.UNKNOWN);
 
     assertThat(to(0, moved).localAddress()).isEqualTo(V4.address());
     assertThat(moved.relay()).containsKey(to(0, moved).key()).doesNotContainKey(to(0, plan).key());
@@ -70,7 +74,9 @@ class SelectedUplinksTest {
   @Test
   void keepsOnlySitePeersWhenAllUplinksAreExhausted() {
     var exhausted =
-        plan(new SelectedUplinks(List.of(), List.of(V4), null, true, List.of()), UnderlayPrefixesAndRoutes.UNKNOWN);
+        plan(
+            new SelectedUplinks(List.of(), List.of(V4), null, true, List.of()),
+            UnderlayPrefixesAndRoutes.UNKNOWN);
 
     assertThat(exhausted.peers()).containsOnlyKeys(subject(2));
     assertThat(exhausted.relay()).doesNotContainKey(to(0, plan).key());

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
@@ -10,6 +9,7 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
+import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import io.selvedge.plan.ConnectorChoice;
-import java.util.function.BiFunction;
-import io.selvedge.plan.LocalConditions;
 import io.selvedge.model.Backoff;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -15,9 +12,9 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.Report;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerReachability;
-import io.selvedge.plan.ConnectorFailoverRouteRewriter;
+import io.selvedge.plan.ConnectorChoice;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlan;
-import io.selvedge.plan.RemoteClusterRouteRewriter;
 import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
@@ -37,7 +34,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,7 +96,9 @@ public final class NodeAgentStateMachine {
    * @param backoff the retry delay after a failed reconcile pass
    */
   public NodeAgentStateMachine(
-      BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner, Duration interval, Backoff backoff) {
+      BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner,
+      Duration interval,
+      Backoff backoff) {
     this.planner = planner;
     this.scheduler = new ReconcileScheduler(interval, backoff, effects::add);
   }
@@ -272,7 +271,8 @@ public final class NodeAgentStateMachine {
       var plan =
           planner.apply(
               newView,
-              new LocalConditions(connectors, uplinkChoice, underlay, reachablePeers, unresponsive));
+              new LocalConditions(
+                  connectors, uplinkChoice, underlay, reachablePeers, unresponsive));
       var overlaps = underlay.overlaps(newView);
       if (!overlaps.equals(overlapping)) {
         overlapping = overlaps;

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
-import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeDaemonAction;
+import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
@@ -70,7 +70,8 @@ public final class EndToEndSaManager {
     sas.stream()
         .filter(sa -> IkeSaQueries.isUsable(sa) && !IkeEndpoint.at(sa).equals(planned))
         .forEach(sa ->
-            actions.add(SaReconciler.terminate(tunnel.daemon(), sa, "its endpoint is not planned")));
+            actions.add(
+                SaReconciler.terminate(tunnel.daemon(), sa, "its endpoint is not planned")));
     var newest =
         sas.stream().filter(IkeSaQueries::isUsable).reduce(IkeSa::preferredForSending).orElse(null);
     long in = sas.stream().mapToLong(IkeSaQueries::packetsIn).sum();

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.sa;
 
-import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
@@ -10,6 +9,7 @@ import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.liveness.StaleSaDetector.SaKey;
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import java.util.HashMap;

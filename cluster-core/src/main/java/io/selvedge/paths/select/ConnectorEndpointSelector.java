@@ -2,31 +2,30 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import java.util.HashSet;
-import java.util.stream.Stream;
-import java.util.Objects;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.PeerTunnelPlan;
-import java.util.EnumSet;
-import io.selvedge.plan.ConnectorChoice;
-import java.util.TreeSet;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.Comparator;
-import io.selvedge.paths.IkeEndpoint;
-import java.util.HashMap;
-import java.util.TreeMap;
-import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.plan.NodeNetworkPlan;
-import io.selvedge.paths.IkeDaemonAction;
-import io.selvedge.paths.PeerIkeSas;
-import io.selvedge.paths.sa.SaReconciler;
 import io.selvedge.paths.ConnectorEndpointActions;
+import io.selvedge.paths.IkeDaemonAction;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
+import io.selvedge.paths.sa.SaReconciler;
+import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.ConnectorEndpoint;
-import java.util.Set;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Runs a {@link ConnectorEndpointStateMachine} for each connector to which a node initiates its
@@ -89,7 +88,11 @@ public final class ConnectorEndpointSelector {
       var inputs =
           new ConnectorEndpointStateMachine.Inputs(
               peer,
-              allowed.isEmpty() ? endpoints.candidates().stream().filter(each -> !each.transport().isStream()).toList() : allowed,
+              allowed.isEmpty()
+                  ? endpoints.candidates().stream()
+                      .filter(each -> !each.transport().isStream())
+                      .toList()
+                  : allowed,
               observed,
               unresponsive.contains(peer.address()),
               plan.isForwarding(),
@@ -107,8 +110,8 @@ public final class ConnectorEndpointSelector {
       if (machine.isPaused(now)) {
         observed
             .with(peer)
-            .forEach(sa ->
-                actions.add(SaReconciler.terminate(peer.daemon(), sa, "no endpoint works")));
+            .forEach(
+                sa -> actions.add(SaReconciler.terminate(peer.daemon(), sa, "no endpoint works")));
       }
       if (peer.trial() instanceof PeerTunnelPlan trial
           && !PeerIkeSas.with(trial, observed).planned().isEmpty()) {

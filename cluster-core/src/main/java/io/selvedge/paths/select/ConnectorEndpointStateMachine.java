@@ -2,29 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.paths.PathQuality;
-import io.selvedge.plan.ConnectorChoice;
-import io.selvedge.plan.PeerTunnelPlan;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
-import java.util.LinkedHashSet;
-import java.util.Optional;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.Comparator;
 import io.selvedge.paths.IkeEndpoint;
-import java.util.HashMap;
-import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.IkeSaQueries;
+import io.selvedge.paths.PathQuality;
+import io.selvedge.paths.PeerIkeSas;
+import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.sa.RetryState;
-import java.util.HashSet;
+import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.ConnectorEndpoint;
-import java.util.Set;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import io.selvedge.plan.PeerTunnelPlan;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the endpoint through which a node reaches one connector.
@@ -302,7 +302,8 @@ final class ConnectorEndpointStateMachine {
     var last = retries.get(endpoint);
     boolean isRecent = last != null && now - last.notBefore() < RETRY_MAX_MILLIS;
     retries.put(
-        endpoint, RetryState.after(isRecent ? last : null, now, RETRY_MIN_MILLIS, RETRY_MAX_MILLIS));
+        endpoint,
+        RetryState.after(isRecent ? last : null, now, RETRY_MIN_MILLIS, RETRY_MAX_MILLIS));
   }
 
   /** Ends a trial that has passed or timed out, and returns the endpoint for the tunnel. */
@@ -396,7 +397,8 @@ final class ConnectorEndpointStateMachine {
       var known = replies.get(port);
       // The gap of a probe that was only sent rarely does not show a change.
       boolean isNew = known == null || now - known.last() > 3 * interval(now);
-      replies.put(port, new Replies(known != null && isRecent(known, now) ? known.first() : now, now));
+      replies.put(
+          port, new Replies(known != null && isRecent(known, now) ? known.first() : now, now));
       if (isNew && failing) {
         firstReplyDelay = Math.min(firstReplyDelay, now - changedAt - PROBE_DELAY_MILLIS);
         burstUntil = now + BURST_MILLIS;
@@ -485,8 +487,7 @@ final class ConnectorEndpointStateMachine {
     var all = new LinkedHashMap<ConnectorEndpoint, String>();
     for (var each : failing ? candidates : List.<ConnectorEndpoint>of()) {
       all.put(
-          each,
-          failures.getOrDefault(each, responds(each, now) ? "IKE responds" : "no response"));
+          each, failures.getOrDefault(each, responds(each, now) ? "IKE responds" : "no response"));
     }
     return all;
   }

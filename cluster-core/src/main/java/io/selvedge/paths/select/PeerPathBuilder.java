@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import java.util.stream.Stream;
-import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
@@ -11,8 +9,10 @@ import io.selvedge.paths.PeerIkeSas;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.PeerPath.PathType;
 import io.selvedge.paths.PeerPath.State;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

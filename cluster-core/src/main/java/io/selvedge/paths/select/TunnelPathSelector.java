@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import java.util.stream.Collectors;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.paths.IkeDaemonAction;
@@ -42,6 +41,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

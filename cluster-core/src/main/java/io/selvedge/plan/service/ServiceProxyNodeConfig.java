@@ -40,7 +40,13 @@ public record ServiceProxyNodeConfig(
   /** The empty configuration for a node whose pods use another CNI plugin. */
   static final ServiceProxyNodeConfig OTHER_CNI =
       new ServiceProxyNodeConfig(
-          new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeSet<>(),
+          "",
+          new TreeSet<>(),
+          new TreeSet<>(),
+          new TreeSet<>());
 
   /**
    * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default ports

@@ -2,35 +2,35 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import java.util.stream.Stream;
-import io.selvedge.paths.IkeSa;
-import java.util.Map;
-import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.plan.IkeWorkerDaemon;
-import io.selvedge.paths.IkeEndpoint;
-import io.selvedge.plan.ConnectorEndpoint;
-import io.selvedge.plan.SelectedUplinks;
-import java.util.EnumSet;
-import io.selvedge.model.ConnectorPorts;
-import java.util.ArrayList;
-import io.selvedge.paths.IkeDaemonAction;
-import java.util.List;
-import java.util.function.Predicate;
-import io.selvedge.plan.Fabrics;
-import java.util.Set;
-import java.time.Duration;
-import java.util.Objects;
-import io.selvedge.replication.trust.TrustedFabricView;
-import org.junit.jupiter.api.Test;
-import io.selvedge.paths.liveness.ProbeReplyLog;
-import io.selvedge.model.IpAddress;
-import io.selvedge.plan.ConnectorChoice;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.model.ConnectorPorts;
+import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeDaemonAction;
+import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.paths.IkeSa;
+import io.selvedge.paths.IkeSaAndRouteSnapshot;
+import io.selvedge.paths.liveness.ProbeReplyLog;
+import io.selvedge.plan.ConnectorChoice;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.SelectedUplinks;
+import io.selvedge.replication.trust.TrustedFabricView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /** Runs the planner and the path selector of an edge against a network that filters endpoints. */
 class ConnectorEndpointSelectorTest {
@@ -67,12 +67,25 @@ class ConnectorEndpointSelectorTest {
     IkeSa sa() {
       var child =
           new IkeSa.ChildSa(
-              id, connection.localSelectors(), connection.remoteSelectors(), "", "", packetsIn, packetsOut);
+              id,
+              connection.localSelectors(),
+              connection.remoteSelectors(),
+              "",
+              "",
+              packetsIn,
+              packetsOut);
       return new IkeSa(
-          id, connection.name(), connection.remoteId(),
+          id,
+          connection.name(),
+          connection.remoteId(),
           established ? IkeSa.State.ESTABLISHED : IkeSa.State.CONNECTING,
-          true, Fabrics.underlay(1), endpoint.ikeAddress(), endpoint.ikePorts().getLast(),
-          Duration.ofMinutes(1), false, established ? List.of(child) : List.of());
+          true,
+          Fabrics.underlay(1),
+          endpoint.ikeAddress(),
+          endpoint.ikePorts().getLast(),
+          Duration.ofMinutes(1),
+          false,
+          established ? List.of(child) : List.of());
     }
   }
 
@@ -146,10 +159,14 @@ class ConnectorEndpointSelectorTest {
             .map(each -> new ConnectorChoice.Address(each, 0))
             .toList();
 
-    assertThat(run(20, each -> !each.host().equals(DECLARED), ALL)).containsExactly(udp(500), moved);
+    assertThat(run(20, each -> !each.host().equals(DECLARED), ALL))
+        .containsExactly(udp(500), moved);
 
     var rebooted = new ConnectorEndpointSelectorTest();
-    rebooted.logic.endpoints().start(EnumSet.allOf(Transport.class), logic.endpoints().remembered());
+    rebooted
+        .logic
+        .endpoints()
+        .start(EnumSet.allOf(Transport.class), logic.endpoints().remembered());
     assertThat(rebooted.run(30, each -> !each.host().equals(DECLARED), ALL)).containsExactly(moved);
     assertThat(rebooted.lostPings).isLessThan(4);
   }
@@ -194,10 +211,15 @@ class ConnectorEndpointSelectorTest {
       var endpoints = Objects.requireNonNull(connector.alternates().endpoints());
       var sas = tunnels.stream().map(Tunnel::sa).toList();
       var result =
-          logic.step(plan, new IkeSaAndRouteSnapshot(sas, List.of(), List.of()).matchedTo(plan), now);
+          logic.step(
+              plan, new IkeSaAndRouteSnapshot(sas, List.of(), List.of()).matchedTo(plan), now);
       result.actions().forEach(this::execute);
       choices = result.endpoints().choices();
-      result.endpoints().lookups().keySet().forEach(name -> logic.endpoints().onResolved(name, answers));
+      result
+          .endpoints()
+          .lookups()
+          .keySet()
+          .forEach(name -> logic.endpoints().onResolved(name, answers));
       Stream.concat(result.ikeProbeTargets().stream(), result.endpoints().ikeProbes().stream())
           .forEach(probe -> answer(probe, endpoints.candidates(), probes));
       for (var tunnel : tunnels) {
@@ -224,7 +246,8 @@ class ConnectorEndpointSelectorTest {
       IkeEndpoint probe, List<ConnectorEndpoint> candidates, Predicate<ConnectorEndpoint> passes) {
     datagrams++;
     if (candidates.stream()
-        .filter(each -> new IkeEndpoint(each.ikeAddress(), each.ikePorts().getFirst()).equals(probe))
+        .filter(
+            each -> new IkeEndpoint(each.ikeAddress(), each.ikePorts().getFirst()).equals(probe))
         .anyMatch(passes)) {
       logic.onIkeProbeReply(probe, now);
     }

@@ -19,7 +19,6 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.SelectedUplinks;
-import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.Uplink;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,7 +107,10 @@ class FallbackPathsTest {
     assertThat(deletedPeers(logic.step(moving, observed.matchedTo(moving), 0).actions())).isEmpty();
 
     plan =
-        plan(2, new SelectedUplinks(List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address())));
+        plan(
+            2,
+            new SelectedUplinks(
+                List.of(WIFI), List.of(WIFI, LTE), null, false, List.of(LTE.address())));
     var decision = logic.step(plan, observed.matchedTo(plan), 1);
     assertThat(deletedPeers(decision.actions())).containsOnly(peer(0).name(), peer(1).name());
     assertThat(peer(1).connection())
@@ -214,6 +216,9 @@ class FallbackPathsTest {
             .toList();
     var records = Fabrics.withConnector(4, Fabrics.of(shapes, Map.of("line", List.of(1, 2, 3))));
     return Fabrics.plan(
-        node, Fabrics.view(Fabrics.withRoles(3, List.of(NodeRole.EDGE, NodeRole.RELAY), records)), Map.of(), uplinks);
+        node,
+        Fabrics.view(Fabrics.withRoles(3, List.of(NodeRole.EDGE, NodeRole.RELAY), records)),
+        Map.of(),
+        uplinks);
   }
 }

@@ -12,7 +12,6 @@ import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
-import io.selvedge.paths.PathSelectionResult;
 import io.selvedge.paths.StunResult;
 import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.nat.HolePuncher;
@@ -29,15 +28,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests NAT traversal between two edges that are each behind a NAT.
- */
+/** Tests NAT traversal between two edges that are each behind a NAT. */
 class HolePunchingTest {
   private static final IpAddress OUTSIDE = IpAddress.parse("198.51.100.7");
   private static final NatMapping PORT_PRESERVED = new NatMapping(OUTSIDE, 4500, false);

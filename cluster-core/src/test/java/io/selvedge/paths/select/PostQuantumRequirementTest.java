@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import io.selvedge.plan.ConnectorEndpoint;
-import io.selvedge.plan.SelectedUplinks;
-import io.selvedge.plan.ConnectorChoice;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.IpAddress;
@@ -12,18 +9,20 @@ import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.liveness.ProbeReplyLog;
+import io.selvedge.plan.ConnectorChoice;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.Fabrics.Attachment;
 import io.selvedge.plan.Fabrics.NodeShape;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.replication.record.DecodedRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests the plan and the IKE actions after the Fabric has started to require ML-KEM. */
@@ -48,7 +47,8 @@ class PostQuantumRequirementTest {
             Fabrics.requiringPostQuantum(Fabrics.withConnector(3, Fabrics.withWorkers(RECORDS))));
     var edge = Fabrics.plan(1, view);
     var tcp = new ConnectorEndpoint(ConnectorEndpoint.Transport.TCP, "192.0.2.1", 443);
-    var choice = new ConnectorChoice(tcp, ConnectorEndpoint.parse("udp 192.0.2.1 port 500"), List.of());
+    var choice =
+        new ConnectorChoice(tcp, ConnectorEndpoint.parse("udp 192.0.2.1 port 500"), List.of());
     var connector = Objects.requireNonNull(edge.peers().get(Fabrics.subject(0))).name();
 
     for (var plan :
@@ -56,10 +56,7 @@ class PostQuantumRequirementTest {
             Fabrics.plan(0, view),
             edge,
             Fabrics.plan(1, view, Map.of(connector, choice), SelectedUplinks.HOST_ROUTES))) {
-      assertThat(
-              plan.tunnels()
-                  .map(PeerTunnelPlan::connection)
-                  .filter(Objects::nonNull))
+      assertThat(plan.tunnels().map(PeerTunnelPlan::connection).filter(Objects::nonNull))
           .hasSizeGreaterThan(2)
           .allMatch(Connection::postQuantumOnly);
     }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import java.util.function.BiFunction;
-import io.selvedge.plan.LocalConditions;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
@@ -11,6 +9,7 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.KernelIpResource;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PacketFilterResource;
 import io.selvedge.plan.PlannedHostResource;
@@ -24,7 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 

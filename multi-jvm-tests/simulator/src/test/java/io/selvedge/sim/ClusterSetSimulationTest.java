@@ -2,12 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.plan.LocalConditions;
-import java.util.function.BiFunction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.model.RemoteClusterRoutes;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.sim.check.ClusterSetLivenessChecks;
@@ -42,7 +41,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -292,7 +291,8 @@ class ClusterSetSimulationTest {
     var ignoresChanges =
         new BugInjectionHooks() {
           @Override
-          public BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(SimNode node) {
+          public BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner(
+              SimNode node) {
             var planner = BugInjectionHooks.super.planner(node);
             var plans = new ArrayList<NodeNetworkPlan>();
             return (view, local) -> {

@@ -2,12 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node;
 
-import io.selvedge.membership.ReloadingTlsContext;
-import java.util.Objects;
-import io.selvedge.membership.TlsStores;
-import io.selvedge.node.paths.TunnelSockets;
-import java.util.concurrent.atomic.AtomicReference;
-import io.selvedge.node.paths.HostConnectorDiscovery;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
@@ -26,6 +20,8 @@ import io.selvedge.driver.nft.NftQuotaTrafficDetector;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelFloodLimiter;
+import io.selvedge.membership.ReloadingTlsContext;
+import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Report;
 import io.selvedge.node.cluster.PeerRecoveryListener;
@@ -35,6 +31,7 @@ import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HostChecks;
 import io.selvedge.node.health.PeerHealthProbeActor;
 import io.selvedge.node.health.RelayDropTracer;
+import io.selvedge.node.paths.HostConnectorDiscovery;
 import io.selvedge.node.paths.HostNatTraversal;
 import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.paths.IcmpProber.Purpose;
@@ -43,6 +40,7 @@ import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeCounts;
 import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.TunnelPathController;
+import io.selvedge.node.paths.TunnelSockets;
 import io.selvedge.node.paths.UdpIkeProber;
 import io.selvedge.node.policy.PolicyActor;
 import io.selvedge.node.reconcile.HostNetworkReconciler;
@@ -69,8 +67,10 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -183,9 +183,9 @@ record NodeWiring(
                     new ProbeRateController(MonotonicClock::nowMillis)),
             UdpIkeProber::new,
             reflected ->
-                new HostNatTraversal(settings.stunPort(), sockets, reflected, statusRegistry.problems()),
-            new HostConnectorDiscovery(
-                settings.dataDir(), connector.transports(), statusRegistry),
+                new HostNatTraversal(
+                    settings.stunPort(), sockets, reflected, statusRegistry.problems()),
+            new HostConnectorDiscovery(settings.dataDir(), connector.transports(), statusRegistry),
             activity,
             InstantSource.system()),
         statusRegistry,

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import java.util.function.BiFunction;
-import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.IncrementalPlanner;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /**
  * Hooks that let a test replace parts of a simulated node with deliberately broken code, to show

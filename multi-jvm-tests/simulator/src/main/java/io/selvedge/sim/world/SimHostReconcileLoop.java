@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.node.paths.ConnectorDiscovery;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
 import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.paths.ConnectorDiscovery;
 import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.TunnelPathController;

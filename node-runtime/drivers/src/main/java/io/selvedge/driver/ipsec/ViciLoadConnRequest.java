@@ -160,9 +160,9 @@ final class ViciLoadConnRequest {
 
   /**
    * Builds the CHILD_SA configurations of a connection: the main CHILD_SA and, optionally, those
-   * for trials and relayed traffic. The daemon is not allowed to restart the latter by
-   * itself. When several CHILD_SAs cover the same traffic, the newest receives all of it, so an
-   * automatic restart would move the traffic to a different relay.
+   * for trials and relayed traffic. The daemon is not allowed to restart the latter by itself. When
+   * several CHILD_SAs cover the same traffic, the newest receives all of it, so an automatic
+   * restart would move the traffic to a different relay.
    */
   private static ViciMessage children(
       Connection connection, CharonSettings daemon, EspBackend esp) {

@@ -72,8 +72,8 @@ final class XfrmChildConfig {
   }
 
   /**
-   * Returns the reqid for a trial or a tunnel to a remote cluster, or empty. For a connector, the reqid
-   * contains the position of the control address in its range. Unlike a checksum, it is thus
+   * Returns the reqid for a trial or a tunnel to a remote cluster, or empty. For a connector, the
+   * reqid contains the position of the control address in its range. Unlike a checksum, it is thus
    * unique, and a remote cluster cannot choose the reqid of another cluster.
    */
   static OptionalInt reservedReqid(Connection connection, SortedSet<Cidr> remote) {

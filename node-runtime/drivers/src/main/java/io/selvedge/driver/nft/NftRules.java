@@ -398,7 +398,9 @@ final class NftRules {
    */
   private void cleartextGuardChain() {
     var lines = fastPathRules("", "daddr");
-    lines.add("IP daddr @servicesN IP daddr != @underlayN oifname != \"lo\" counter name \"service_dropped\" drop");
+    lines.add(
+        "IP daddr @servicesN IP daddr != @underlayN oifname != \"lo\" counter name"
+            + " \"service_dropped\" drop");
     lines.addAll(rulePerDevice("oifname", fixed.localDevices(), "accept"));
     var markAndAccept = "meta mark set meta mark | %s accept".formatted(TUNNEL_MARK);
     if (HAS_XFRM) {

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import java.io.IOException;
-import java.util.List;
+import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
-import io.selvedge.node.paths.HostConnectorDiscovery;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.node.paths.HostConnectorDiscovery;
+import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
-import io.selvedge.cli.support.CliCommand;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import java.util.Objects;
 import io.selvedge.explain.NodeConfigDigest;
 import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
@@ -17,6 +16,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -147,7 +147,9 @@ public record NodeObservation(
             missing ? TunnelState.MISSING : TunnelState.valueOf(probed.health().name()));
         var attempts =
             Objects.requireNonNull(status.connectorFailures().get())
-                .getOrDefault(peer.name(), Map.of()).entrySet().stream()
+                .getOrDefault(peer.name(), Map.of())
+                .entrySet()
+                .stream()
                 .map(each -> each.getKey() + ": " + each.getValue())
                 .toArray(String[]::new);
         problemOf(probed)

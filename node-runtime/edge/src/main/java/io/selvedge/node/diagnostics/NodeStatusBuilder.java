@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.model.EnumNames;
 import static io.selvedge.model.EnumNames.kebab;
 
 import io.selvedge.driver.ipsec.ActiveEspBackend;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.json.Json;
 import io.selvedge.membership.AkkaClusterManager;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.metrics.CertificateDates;
 import io.selvedge.node.metrics.NodeMetrics;

@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import java.util.List;
 import io.selvedge.plan.ConnectorChoice;
-import java.util.Map;
-import java.util.EnumSet;
-import java.util.function.Consumer;
 import io.selvedge.plan.ConnectorEndpoint;
-import java.util.Set;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** Provides what a node knows about its connectors besides its records. Not thread-safe. */
 public interface ConnectorDiscovery {
@@ -33,7 +33,8 @@ public interface ConnectorDiscovery {
    * Resolves host names without blocking, and adds the addresses that an administrator has
    * suggested. The callback runs on any thread, or not at all if a lookup is still in progress.
    */
-  default void lookUp(String connector, List<String> hosts, Consumer<List<ConnectorChoice.Address>> found) {}
+  default void lookUp(
+      String connector, List<String> hosts, Consumer<List<ConnectorChoice.Address>> found) {}
 
   /** Reports whether a connector offers none of the {@link #transports}. */
   default void onTransportsUnavailable(boolean unavailable) {}

@@ -3,8 +3,8 @@
 package io.selvedge.node.paths;
 
 import java.io.Closeable;
-import java.nio.ByteBuffer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 
 /** A connection that transports IKE and ESP datagrams. One thread may read while another writes. */
 interface DatagramConnection extends Closeable {

@@ -2,29 +2,29 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.model.Problem;
 import io.selvedge.disk.AtomicFile;
-import java.util.stream.Stream;
-import io.selvedge.node.status.NodeStatusRegistry;
-import java.util.concurrent.ConcurrentHashMap;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.IpAddress;
-import java.nio.file.Path;
-import java.util.function.BiConsumer;
-import java.net.InetAddress;
-import io.selvedge.failure.FailureReporter;
-import java.util.function.Consumer;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Map;
-import java.nio.file.Files;
-import java.net.UnknownHostException;
-import java.util.TreeMap;
-import java.io.IOException;
-import io.selvedge.plan.ConnectorEndpoint;
-import java.util.Set;
+import io.selvedge.model.Problem;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.ConnectorChoice.Address;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Uses the host's resolver, and two files in the node's data directory. */
 public final class HostConnectorDiscovery implements ConnectorDiscovery {
@@ -44,7 +44,8 @@ public final class HostConnectorDiscovery implements ConnectorDiscovery {
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
   private final Map<String, List<IpAddress>> lastAnswers = new ConcurrentHashMap<>();
 
-  public HostConnectorDiscovery(Path dataDir, Set<Transport> transports, NodeStatusRegistry status) {
+  public HostConnectorDiscovery(
+      Path dataDir, Set<Transport> transports, NodeStatusRegistry status) {
     this.file = dataDir.resolve("connector-endpoints");
     this.transports = transports;
     this.status = status;
@@ -117,7 +118,9 @@ public final class HostConnectorDiscovery implements ConnectorDiscovery {
   private void read(Path path, BiConsumer<String, String> line) {
     try {
       var text = Files.exists(path) ? BoundedFileReader.text(path, MAX_FILE_BYTES) : "";
-      text.lines().map(each -> each.split(" ", 2)).forEach(each -> line.accept(each[0], each[each.length - 1]));
+      text.lines()
+          .map(each -> each.split(" ", 2))
+          .forEach(each -> line.accept(each[0], each[each.length - 1]));
     } catch (IOException | IllegalArgumentException failed) {
       failure.occurred("failed to read " + path, failed);
     }

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import java.util.stream.Stream;
-import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.socket.SocketOperations;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Implements STUN, UDP hole punching and TCP encapsulation with the host's sockets. */
@@ -42,7 +42,10 @@ public final class HostNatTraversal implements NatTraversal {
    * @param problems receives a fault for each port that cannot be opened
    */
   public HostNatTraversal(
-      int stunPort, TunnelSockets sockets, Consumer<StunResult> onStunResult, ActiveProblems problems) {
+      int stunPort,
+      TunnelSockets sockets,
+      Consumer<StunResult> onStunResult,
+      ActiveProblems problems) {
     this.sockets = sockets;
     this.stunPort = stunPort;
     this.onStunResult = onStunResult;
@@ -126,7 +129,8 @@ public final class HostNatTraversal implements NatTraversal {
         var to = client.getValue();
         var name = actions.serverNames().getOrDefault(to, "");
         forwarders.put(
-            client.getKey(), new TunnelForwarder(client.getKey(), to, () -> sockets.connect(to, name)));
+            client.getKey(),
+            new TunnelForwarder(client.getKey(), to, () -> sockets.connect(to, name)));
       }
     }
   }

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.paths.NatTraversalActions;
+import io.selvedge.plan.ConnectorEndpoint;
 
 /**
  * Performs the NAT traversal and TCP encapsulation that a node needs to establish its tunnels. Not

@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts TCP-encapsulated tunnels (RFC 9329), with or without TLS, on a connector and forwards their datagrams to the
- * local IKE daemon, which authenticates clients as usual. A client counts as unauthenticated until
- * the daemon sends ESP to it. The number of unauthenticated connections is limited, and a new
- * connection evicts the oldest.
+ * Accepts TCP-encapsulated tunnels (RFC 9329), with or without TLS, on a connector and forwards
+ * their datagrams to the local IKE daemon, which authenticates clients as usual. A client counts as
+ * unauthenticated until the daemon sends ESP to it. The number of unauthenticated connections is
+ * limited, and a new connection evicts the oldest.
  */
 final class TcpEncapServer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);

@@ -3,10 +3,10 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.file.IoSupplier;
-import io.selvedge.model.TextFormatting;
-import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.paths.IkeEndpoint;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.socket.DatagramListener;
 import io.selvedge.socket.SocketOperations;
 import java.io.Closeable;
@@ -50,7 +50,9 @@ final class TunnelForwarder implements Closeable {
   private final Set<DatagramConnection> streams = ConcurrentHashMap.newKeySet();
   private volatile @Nullable String failure;
 
-  TunnelForwarder(IkeEndpoint local, ConnectorEndpoint connector, IoSupplier<DatagramConnection> connections) throws IOException {
+  TunnelForwarder(
+      IkeEndpoint local, ConnectorEndpoint connector, IoSupplier<DatagramConnection> connections)
+      throws IOException {
     this.connections = connections;
     this.channel = UdpChannels.bound(UdpChannels.of(local));
     this.connector = connector;
@@ -122,8 +124,8 @@ final class TunnelForwarder implements Closeable {
   }
 
   /**
-   * Closes all connections. A connection stays on the uplink on which it was opened, whereas
-   * new connections follow the current routes.
+   * Closes all connections. A connection stays on the uplink on which it was opened, whereas new
+   * connections follow the current routes.
    */
   void closeStreams() {
     streams.forEach(SocketOperations::closeQuietly);

@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.paths.ConnectorEndpointActions;
-import io.selvedge.plan.ConnectorEndpoint;
-import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
@@ -15,6 +12,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.TunnelFlightRecorder;
+import io.selvedge.paths.ConnectorEndpointActions;
 import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.IkeSa;
@@ -34,6 +32,8 @@ import io.selvedge.paths.liveness.ProbeReplyLog;
 import io.selvedge.paths.select.OnDemandTunnelSelector;
 import io.selvedge.paths.select.RemoteClusterPathSelector;
 import io.selvedge.paths.select.TunnelPathSelector;
+import io.selvedge.plan.ConnectorChoice;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.KernelIpResource;

@@ -2,28 +2,28 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.plan.ConnectorEndpoint;
-import org.jspecify.annotations.Nullable;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
-import java.nio.file.Files;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.file.SecretFile;
-import java.net.InetSocketAddress;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.io.ByteArrayInputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the connections of forwarded tunnels. TLS only lets a tunnel pass firewalls, and is not
@@ -68,13 +68,16 @@ public record TunnelSockets(
     }
   }
 
-  /** Sends {@code CONNECT} (RFC 9110, 9.3.6). The JDK's own client disables basic authentication. */
+  /**
+   * Sends {@code CONNECT} (RFC 9110, 9.3.6). The JDK's own client disables basic authentication.
+   */
   private void requestTunnel(Socket socket, ConnectorEndpoint to) throws IOException {
     var target = (to.host().contains(":") ? "[" + to.host() + "]" : to.host()) + ":" + to.port();
     var request = "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
     if (Files.exists(credentials)) {
       var secret = SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8);
-      request += "Proxy-Authorization: Basic " + Base64.getEncoder().encodeToString(secret) + "\r\n";
+      request +=
+          "Proxy-Authorization: Basic " + Base64.getEncoder().encodeToString(secret) + "\r\n";
     }
     socket.getOutputStream().write((request + "\r\n").getBytes(StandardCharsets.US_ASCII));
     var header = new StringBuilder();
@@ -100,7 +103,8 @@ public record TunnelSockets(
     try {
       var context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {new AnyServer()}, null);
-      var tls = (SSLSocket) context.getSocketFactory().createSocket(socket, to.host(), to.port(), true);
+      var tls =
+          (SSLSocket) context.getSocketFactory().createSocket(socket, to.host(), to.port(), true);
       if (!serverName.isEmpty()) {
         var parameters = tls.getSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName(serverName.replaceFirst("\\.$", ""))));

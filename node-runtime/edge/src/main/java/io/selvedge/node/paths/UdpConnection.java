@@ -2,11 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import java.net.DatagramSocket;
-import java.nio.ByteBuffer;
-import java.net.DatagramPacket;
-import java.net.InetSocketAddress;
 import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 
 /** A UDP flow from a new source port, which ends when nothing arrives for a while. */
 record UdpConnection(DatagramSocket socket) implements DatagramConnection {

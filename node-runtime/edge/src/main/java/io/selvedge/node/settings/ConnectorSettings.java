@@ -2,14 +2,14 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
-import org.jspecify.annotations.Nullable;
-import java.util.EnumSet;
-import java.nio.file.Path;
-import java.net.InetSocketAddress;
-import java.util.Set;
 import com.typesafe.config.Config;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings for the way from a node to its connectors.
@@ -34,7 +34,8 @@ public record ConnectorSettings(
     var transport = config.getString("connector.transport");
     Set<Transport> transports =
         switch (transport) {
-          case "auto" -> EnumSet.range(Transport.UDP, proxy == null ? Transport.TLS : Transport.PROXY);
+          case "auto" ->
+              EnumSet.range(Transport.UDP, proxy == null ? Transport.TLS : Transport.PROXY);
           case "udp" -> Set.of(Transport.UDP, Transport.FORWARDED_UDP);
           case "tcp" -> Set.of(Transport.TCP);
           case "tls" -> Set.of(Transport.TLS);

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.plan.ConnectorEndpoint;
-import java.util.concurrent.atomic.AtomicReference;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.Intent;
@@ -19,6 +17,7 @@ import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.RemoteClusterPath;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.service.EndpointReachabilitySnapshot;
@@ -44,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.uplinks;
 
-import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.EnumNames;
@@ -24,6 +23,7 @@ import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.select.UplinkSelector;
 import io.selvedge.paths.select.UplinkSelector.Candidate;
 import io.selvedge.paths.select.UplinkSelector.ProbePolicy;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.Nat64Prefix;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.SelectedUplinks;
@@ -287,11 +287,9 @@ public final class UplinkController implements AutoCloseable {
 
   private static Stream<IkeEndpoint> endpoints(
       Stream<PeerTunnelPlan> peers, Uplink uplink, @Nullable Nat64Prefix nat64) {
-    return peers
-        .flatMap(peer ->
-            Stream.ofNullable(
-                    SelectedUplinks.reachableAddress(peer.remoteAddresses(), uplink, nat64))
-                .map(address -> new IkeEndpoint(address, probedPort(peer))));
+    return peers.flatMap(peer ->
+        Stream.ofNullable(SelectedUplinks.reachableAddress(peer.remoteAddresses(), uplink, nat64))
+            .map(address -> new IkeEndpoint(address, probedPort(peer))));
   }
 
   /** Returns the port of the peer's main IKE daemon, which is reachable whenever a worker is. */

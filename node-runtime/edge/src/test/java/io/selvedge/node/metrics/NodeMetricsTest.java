@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.metrics;
 
-import io.selvedge.plan.ConnectorEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
@@ -41,6 +40,7 @@ import io.selvedge.paths.PeerPath;
 import io.selvedge.pki.CertificateAuthority;
 import io.selvedge.pki.IkeKeys;
 import io.selvedge.pki.TlsIdentity;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.policy.TrustedPolicies;

@@ -123,7 +123,8 @@ class ClusterTunnelsNetnsIT {
                       kind == RemoteClusterProbeKind.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER),
               UdpIkeProber::new,
               _ -> _ -> {},
-              ConnectorDiscovery.NONE, new PodTrafficIdleTracker(MonotonicClock::nowMillis),
+              ConnectorDiscovery.NONE,
+              new PodTrafficIdleTracker(MonotonicClock::nowMillis),
               InstantSource.system()),
           MonotonicClock::nowMillis,
           mailbox::add);

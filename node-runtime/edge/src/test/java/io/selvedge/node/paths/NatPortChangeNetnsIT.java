@@ -119,7 +119,8 @@ class NatPortChangeNetnsIT {
                       _ -> probers,
                       UdpIkeProber::new,
                       _ -> _ -> {},
-                      ConnectorDiscovery.NONE, new PodTrafficIdleTracker(MonotonicClock::nowMillis),
+                      ConnectorDiscovery.NONE,
+                      new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                       InstantSource.system()),
                   MonotonicClock::nowMillis,
                   mailbox::add));

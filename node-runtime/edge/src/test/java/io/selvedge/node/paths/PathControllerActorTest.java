@@ -95,7 +95,8 @@ class PathControllerActorTest {
                     _ -> (_, _, _) -> new FakeProber(),
                     _ -> new FakeIkeProber(),
                     _ -> _ -> {},
-                    ConnectorDiscovery.NONE, new PodTrafficIdleTracker(MonotonicClock::nowMillis),
+                    ConnectorDiscovery.NONE,
+                    new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                     InstantSource.system()),
                 statusRegistry,
                 busy::get,
@@ -229,7 +230,8 @@ class PathControllerActorTest {
             _ -> (_, _, _) -> new FakeProber(),
             _ -> new FakeIkeProber(),
             _ -> _ -> {},
-            ConnectorDiscovery.NONE, activity,
+            ConnectorDiscovery.NONE,
+            activity,
             InstantSource.system());
     statusRegistry.publish(new NodeStatusRegistry.PeerPaths(new TreeMap<>(), false));
     actor = system.spawn(PathControllerActor.create(parts, statusRegistry, busy::get, millis));

@@ -2,35 +2,31 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.membership.ReloadingTlsContext;
-import io.selvedge.membership.TlsStores;
-import io.selvedge.pki.CertificateAuthority;
-import io.selvedge.disk.AtomicFile;
-import io.selvedge.pki.IkeKeys;
-import io.selvedge.pki.TlsIdentity;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Path;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.api.io.TempDir;
-import java.time.Instant;
-import java.security.SecureRandom;
-import java.net.ServerSocket;
-import io.selvedge.plan.ConnectorEndpoint;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.membership.ReloadingTlsContext;
+import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
+import io.selvedge.pki.CertificateAuthority;
+import io.selvedge.pki.IkeKeys;
+import io.selvedge.pki.TlsIdentity;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -39,7 +35,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests STUN and the TCP encapsulation of IKE over the loopback interface. */
 class StunAndTcpEncapTest {
@@ -92,7 +92,8 @@ class StunAndTcpEncapTest {
 
   @ParameterizedTest
   @EnumSource(names = {"TCP", "TLS", "PROXY"})
-  void preservesDatagramBoundariesAndDropsKeepalives(ConnectorEndpoint.Transport transport) throws IOException {
+  void preservesDatagramBoundariesAndDropsKeepalives(ConnectorEndpoint.Transport transport)
+      throws IOException {
     var udpEndpoint = new IkeEndpoint(LOOPBACK, freePort());
     AtomicFile.writeSecret(directory.resolve("credentials"), "user:secret\n");
     try (var daemon = new DatagramSocket(0);
@@ -137,7 +138,9 @@ class StunAndTcpEncapTest {
 
   private TunnelSockets sockets(@Nullable ServerSocket proxy) {
     return new TunnelSockets(
-        proxy == null ? null : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
+        proxy == null
+            ? null
+            : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
         directory.resolve("credentials"),
         () -> {
           var random = new SecureRandom();
@@ -159,7 +162,8 @@ class StunAndTcpEncapTest {
         while (!request.toString().endsWith("\r\n\r\n")) {
           request.append((char) client.getInputStream().read());
         }
-        boolean allowed = request.toString().contains("Proxy-Authorization: Basic dXNlcjpzZWNyZXQ=");
+        boolean allowed =
+            request.toString().contains("Proxy-Authorization: Basic dXNlcjpzZWNyZXQ=");
         var response = "HTTP/1.1 " + (allowed ? 200 : 407) + " Reason\r\n\r\n";
         client.getOutputStream().write(response.getBytes(StandardCharsets.US_ASCII));
         if (allowed) {
