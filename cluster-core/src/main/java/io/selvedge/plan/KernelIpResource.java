@@ -321,16 +321,11 @@ public sealed interface KernelIpResource extends HostNetworkResource {
       // The IP, UDP and ESP headers, the IV and the ICV enclose a padded payload with a
       // trailer of 2 bytes.
       int inner = (outerMtu - (fabricAddress.isV6() ? 40 : 20) - 8 - 8 - 8 - 16) / 4 * 4 - 2;
-      return withMtu(mtu == 0 ? inner : Math.min(mtu, inner));
+      return withMtu(Math.max(mtu == 0 ? inner : Math.min(mtu, inner), to.isV6() ? 1280 : 0));
     }
 
-    /**
-     * Returns a copy with an MTU in bytes, or 0 for the device's. An IPv6 route gets at least 1,280
-     * bytes (RFC 8200), even if the tunnel must then send fragments.
-     */
     public Route withMtu(int newMtu) {
-      int usable = to.isV6() && newMtu != 0 ? Math.max(newMtu, 1_280) : newMtu;
-      return new Route(to, table, metric, tos, device, via, source, usable, encapsulation);
+      return new Route(to, table, metric, tos, device, via, source, newMtu, encapsulation);
     }
 
     public Route withDevice(String newDevice) {
