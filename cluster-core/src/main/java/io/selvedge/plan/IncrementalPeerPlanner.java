@@ -62,7 +62,8 @@ final class IncrementalPeerPlanner {
     static List<KeyedConnection> of(PeerTunnelPlan peer) {
       var keyed = new ArrayList<KeyedConnection>();
       for (var plan : Arrays.asList(peer, peer.trial())) {
-        if (plan != null && plan.connection() instanceof IpsecResource.Connection connection) {
+        var connection = plan == null ? null : plan.connection();
+        if (plan != null && connection != null) {
           keyed.add(
               new KeyedConnection(
                   connection.key(), new PlannedHostResource<>(connection, plan.reason())));

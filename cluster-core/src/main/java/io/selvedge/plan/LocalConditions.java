@@ -40,7 +40,8 @@ public record LocalConditions(
     addresses.stream().filter(underlay::hasSpecificRoute).forEach(usable::add);
     for (var uplink : uplinks.selected()) {
       addresses.stream().filter(uplink.address()::hasFamilyOf).forEach(usable::add);
-      if (uplinks.nat64() instanceof Nat64Prefix nat64 && uplink.address().isV6()) {
+      var nat64 = uplinks.nat64();
+      if (nat64 != null && uplink.address().isV6()) {
         addresses.stream().filter(each -> !each.isV6()).map(nat64::embed).forEach(usable::add);
       }
     }

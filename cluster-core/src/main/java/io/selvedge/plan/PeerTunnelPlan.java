@@ -39,21 +39,24 @@ public record PeerTunnelPlan(
 
   /** Returns the peer's addresses in the underlay, or none if the peer initiates. */
   public List<IpAddress> remoteAddresses() {
-    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+    var endpoints = alternates.endpoints();
+    return endpoints != null
         ? endpoints.addresses()
         : connection == null ? List.of() : connection.remoteAddresses();
   }
 
   /** Returns the UDP ports of the peer's IKE daemon that this node prefers. */
   public List<Integer> remotePorts() {
-    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+    var endpoints = alternates.endpoints();
+    return endpoints != null
         ? endpoints.candidates().getFirst().ikePorts()
         : connection == null ? List.of() : connection.remotePorts();
   }
 
   /** Returns the tunnel that tests another endpoint of a connector, or null. */
   public @Nullable PeerTunnelPlan trial() {
-    return alternates.endpoints() instanceof ConnectorEndpoints endpoints
+    var endpoints = alternates.endpoints();
+    return endpoints != null
         ? endpoints.trial()
         : null;
   }

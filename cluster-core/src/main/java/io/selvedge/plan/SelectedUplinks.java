@@ -106,7 +106,8 @@ public record SelectedUplinks(
       if (key != null) {
         daemon.put(key, null);
       }
-      if (exhausted && peer.trial() instanceof PeerTunnelPlan trial) {
+      var trial = peer.trial();
+      if (exhausted && trial != null) {
         daemon.put(Objects.requireNonNull(trial.connection()).key(), null);
       }
       var connection = connectionOnUplink(peer, preferred);

@@ -113,7 +113,8 @@ public final class ConnectorEndpointSelector {
             .forEach(
                 sa -> actions.add(SaReconciler.terminate(peer.daemon(), sa, "no endpoint works")));
       }
-      if (peer.trial() instanceof PeerTunnelPlan trial
+      var trial = peer.trial();
+      if (trial != null
           && !PeerIkeSas.with(trial, observed).planned().isEmpty()) {
         trialAddress = trial.address();
         machine.onTrialEstablished();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
+import java.util.Optional;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
@@ -61,7 +62,7 @@ final class PeerPathBuilder {
   private static ConnectorEndpoint.Transport transport(
       PeerTunnelPlan nextHop, IkeSaAndRouteSnapshot observed) {
     var sas = PeerIkeSas.with(nextHop, observed).current();
-    return Stream.ofNullable(nextHop.alternates().endpoints())
+    return Optional.ofNullable(nextHop.alternates().endpoints()).stream()
         .flatMap(all -> Stream.concat(Stream.of(all.current()), all.candidates().stream()))
         .filter(each -> sas.stream().anyMatch(sa -> sa.remoteAddress().equals(each.ikeAddress())))
         .map(ConnectorEndpoint::transport)

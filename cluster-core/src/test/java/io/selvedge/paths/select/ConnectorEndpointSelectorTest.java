@@ -33,6 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Runs the planner and the path selector of an edge against a network that filters endpoints. */
+@SuppressWarnings("UnnecessaryLambda") // the predicates are combined and negated
 class ConnectorEndpointSelectorTest {
   private static final String DECLARED = Fabrics.underlay(0).toString();
   private static final Predicate<ConnectorEndpoint> ALL = _ -> true;

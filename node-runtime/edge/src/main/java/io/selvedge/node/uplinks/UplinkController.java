@@ -294,7 +294,7 @@ public final class UplinkController implements AutoCloseable {
 
   /** Returns the port of the peer's main IKE daemon, which is reachable whenever a worker is. */
   private static int probedPort(PeerTunnelPlan peer) {
-    return Stream.ofNullable(peer.alternates().endpoints())
+    return Optional.ofNullable(peer.alternates().endpoints()).stream()
         .flatMap(all -> all.candidates().stream())
         .filter(each -> each.transport() == ConnectorEndpoint.Transport.FORWARDED_UDP)
         .map(ConnectorEndpoint::port)
