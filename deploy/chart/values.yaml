@@ -45,8 +45,10 @@ cluster:
   # An alternative public UDP port, which you forward to the connector's port 4500. The default uses
   # the standard ports.
   connectorPublicPort: 500
-  # A TCP port, such as 443, for edges whose UDP traffic is blocked. `0` disables tunnels over TCP.
+  # A TCP port, such as 443, for edges whose UDP traffic is blocked. `0` disables tunnels over TCP and TLS.
   connectorTCPPort: 0
+  # Lets hosts also join on that port, so that a site needs no other outbound port.
+  joinOnTCPPort: false
   # Runs eight additional IKE daemons on each connector, on UDP ports 4511 to 4518. Enable this for
   # more than a few hundred edges.
   connectorWorkers: false

@@ -145,6 +145,9 @@ spec:
                 minimum: 1
                 maximum: 65535
                 description: The TCP port, such as 443, on which connectors accept tunnels from nodes whose UDP traffic is blocked. If not set, tunnels over TCP are disabled.
+              joinOnTCPPort:
+                type: boolean
+                description: Whether hosts and clusters can also join on connectorTCPPort, so that a site needs no other outbound port.
               connectorWorkers:
                 type: boolean
                 description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.

@@ -35,7 +35,7 @@ spec:
   {{ $field }}: {{ . }}
   {{- end }}
   {{- end }}
-  {{- range $field, $value := dict "zone" $cluster.zone "region" $cluster.region "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs "remoteCIDRs" $cluster.remoteCIDRs "translationPool" $cluster.translationPool "revokeAfterOffline" $cluster.revokeAfterOffline "connectorWorkers" $cluster.connectorWorkers "requirePostQuantum" $cluster.requirePostQuantum }}
+  {{- range $field, $value := dict "zone" $cluster.zone "region" $cluster.region "cloudCNI" $cluster.cniType "podPools" $pools "fabricCIDR" $cluster.fabricCIDR "nodeCIDRs" $cluster.nodeCIDRs "remoteCIDRs" $cluster.remoteCIDRs "translationPool" $cluster.translationPool "revokeAfterOffline" $cluster.revokeAfterOffline "joinOnTCPPort" $cluster.joinOnTCPPort "connectorWorkers" $cluster.connectorWorkers "requirePostQuantum" $cluster.requirePostQuantum }}
   {{- with $value }}
   {{ $field }}: {{ toJson . }}
   {{- end }}

@@ -60,6 +60,28 @@ static enum drop encrypt_next(struct datapath *path, struct sa *sa, struct segme
     return drop;
 }
 
+// A router must not fragment IPv6 packets, but a link below their minimum MTU must (RFC 8200, 5).
+// The peer's connection tracking reassembles them.
+static enum drop encrypt_in_fragments(struct datapath *path, struct sa *sa,
+                                      struct segmenter *segmenter, bool control, uint64_t now) {
+    uint8_t whole[NARROW_MAX_LENGTH], frame[FRAME_HEADER_LENGTH + NARROW_MTU] = {0};
+    struct ip_packet packet = segmenter->packet;
+    packet.data = whole;
+    packet.length = segmenter_peek(segmenter);
+    segmenter_next(segmenter, whole);
+    uint32_t id = ++path->fragment_id;
+    size_t offset = 0, length;
+    enum drop drop = DROP_NONE;
+    while (drop == DROP_NONE &&
+           (length = ip_next_fragment(&packet, id, &offset, frame + FRAME_HEADER_LENGTH))) {
+        struct segmenter fragment;
+        drop = segmenter_init(&fragment, frame, FRAME_HEADER_LENGTH + length)
+                   ? encrypt_next(path, sa, &fragment, control, now)
+                   : DROP_MALFORMED;
+    }
+    return drop;
+}
+
 // If a peer's outer address is routed to the device, each encrypted packet returns. It would
 // circulate forever, and multiply as it grows into fragments.
 static bool has_looped(const struct sa *sa, const struct ip_packet *packet) {
@@ -82,8 +104,12 @@ size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bo
     }
     enum drop drop;
     size_t count = 0;
+    bool narrow = ip_is_for_narrow_path(&segmenter.packet);
     do {
-        drop = encrypt_next(path, sa, &segmenter, control, now);
+        size_t next = segmenter_peek(&segmenter);
+        drop = narrow && next > NARROW_MTU && next <= NARROW_MAX_LENGTH
+                   ? encrypt_in_fragments(path, sa, &segmenter, control, now)
+                   : encrypt_next(path, sa, &segmenter, control, now);
         count++;
     } while (drop == DROP_NONE && segmenter_peek(&segmenter) > 0);
     if (drop != DROP_NONE) {

@@ -28,6 +28,7 @@ struct datapath {
     void (*peer_moved)(const struct sa *sa, const struct endpoint *remote);
 
     uint64_t drops[DROP_REASONS];
+    uint32_t fragment_id;
     struct sad sad;
     struct batch batch;
     struct coalescer coalescer;

@@ -69,6 +69,32 @@ bool ip_parse(uint8_t *data, size_t available, struct ip_packet *packet) {
            packet->length <= available && packet->length <= IP_MAX_LENGTH;
 }
 
+bool ip_is_for_narrow_path(const struct ip_packet *packet) {
+    return packet->source.v6 && (load32(packet->data) & 0xfffff) == NARROW_FLOW_LABEL &&
+           packet->protocol != IPPROTO_HOPOPTS && packet->protocol != IPPROTO_ROUTING;
+}
+
+size_t ip_next_fragment(const struct ip_packet *packet, uint32_t id, size_t *offset,
+                        uint8_t *buffer) {
+    enum { HEADERS = IPV6_HEADER_LENGTH + IPV6_FRAGMENT_HEADER_LENGTH, MORE = 1 };
+    size_t copied = packet->protocol == IPPROTO_FRAGMENT ? HEADERS : IPV6_HEADER_LENGTH;
+    if (copied + *offset >= packet->length) {
+        return 0;
+    }
+    size_t left = packet->length - copied - *offset;
+    size_t length = left < NARROW_MTU - HEADERS ? left : NARROW_MTU - HEADERS;
+    uint8_t *header = buffer + IPV6_HEADER_LENGTH;
+    store32(header, (uint32_t)packet->protocol << 24);
+    store32(header + 4, id);
+    memcpy(buffer, packet->data, copied);
+    memcpy(buffer + HEADERS, packet->data + copied + *offset, length);
+    buffer[IPV6_PROTOCOL] = IPPROTO_FRAGMENT;
+    store16(buffer + IPV6_LENGTH, (uint16_t)(IPV6_FRAGMENT_HEADER_LENGTH + length));
+    store16(header + 2, (uint16_t)((load16(header + 2) + *offset) | (length < left ? MORE : 0)));
+    *offset += length;
+    return HEADERS + length;
+}
+
 uint16_t ip_udp_source_port(const struct ip_packet *packet) {
     size_t at = packet->header_length;
     uint8_t protocol = packet->protocol;

@@ -66,6 +66,19 @@ uint16_t ip_udp_source_port(const struct ip_packet *packet);
 // Writes the packet's length into its header, and updates the IPv4 header checksum.
 void ip_update_header(const struct ip_packet *packet);
 
+// The agent's firewall sets this flow label if the path to the peer passes less than the 1,280
+// bytes that IPv6 requires. Such packets are sent in fragments of NARROW_MTU bytes.
+enum { NARROW_FLOW_LABEL = 0xfffff, NARROW_MTU = 1000, NARROW_MAX_LENGTH = 1500 };
+
+// Returns whether a packet has NARROW_FLOW_LABEL, and no header that fragments would have to repeat.
+bool ip_is_for_narrow_path(const struct ip_packet *packet);
+
+// Writes the fragment of an IPv6 packet that starts at an offset of its payload, which begins at 0
+// and is advanced. Returns the length, at most NARROW_MTU, or 0 after the last fragment. A packet
+// that is a fragment itself keeps its identification (RFC 8200, 4.5).
+size_t ip_next_fragment(const struct ip_packet *packet, uint32_t id, size_t *offset,
+                        uint8_t *buffer);
+
 // Adds at most IP_MAX_LENGTH bytes to a one's complement sum. Valid data sums to CHECKSUM_VALID.
 uint16_t checksum_add(uint16_t sum, const uint8_t *data, size_t length);
 enum { CHECKSUM_VALID = 0xffff };

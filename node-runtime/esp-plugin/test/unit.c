@@ -448,6 +448,41 @@ static void keeps_outbound_sas_distinct(void) {
     assert(sad_move(&path.sad, other, &own.local, &own.remote));
 }
 
+// Sends an IPv6 packet through a tunnel to the data path itself, and returns the delivered packets.
+static size_t pass(uint8_t *frame, size_t length) {
+    reset();
+    add(tunnel(false, SPI));
+    add(tunnel(true, SPI));
+    transmit(frame, FRAME_HEADER_LENGTH + length, false);
+    datapath_flush(&path);
+    for (size_t i = 0; i < sent_count; i++) {
+        receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+    }
+    datapath_flush(&path);
+    return split_delivered(actual);
+}
+
+static void fragments_only_packets_for_narrow_paths(void) {
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    uint8_t *ip = frame + FRAME_HEADER_LENGTH;
+    size_t length = segment(ip, true, IPPROTO_UDP, 0, 0, 1200);
+    assert(pass(frame, length) == 1);
+
+    store32(ip, 0x60000000 | NARROW_FLOW_LABEL);
+    assert(pass(frame, length) == 2 && actual[0].length == NARROW_MTU);
+    assert(actual[0].data[6] == IPPROTO_FRAGMENT && actual[0].data[40] == IPPROTO_UDP);
+    assert(load16(actual[0].data + 42) == 1 && load16(actual[1].data + 42) == 952);
+    assert(load32(actual[0].data + 44) == load32(actual[1].data + 44));
+    assert(!memcmp(actual[0].data + 48, ip + 40, 952));
+    assert(actual[1].length == 48 + 256 && !memcmp(actual[1].data + 48, ip + 40 + 952, 256));
+
+    ip[6] = IPPROTO_FRAGMENT; // one at the offset 1,200 that is not the last
+    store64(ip + 40, (uint64_t)IPPROTO_UDP << 56 | (uint64_t)(1200 | 1) << 32 | 77);
+    assert(pass(frame, length) == 2 && actual[1].length == 48 + 248);
+    assert(load16(actual[0].data + 42) == (1200 | 1) && load32(actual[0].data + 44) == 77);
+    assert(load16(actual[1].data + 42) == (2152 | 1) && load32(actual[1].data + 44) == 77);
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -469,5 +504,6 @@ int main(void) {
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);
     RUN(keeps_outbound_sas_distinct);
+    RUN(fragments_only_packets_for_narrow_paths);
     sad_clear(&path.sad);
 }

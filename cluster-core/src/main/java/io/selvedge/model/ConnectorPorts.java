@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
+import java.util.Objects;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -14,21 +15,22 @@ import java.util.TreeMap;
  * @param tcp the port for TCP encapsulation of IKE and ESP (RFC 9329); 0 if disabled
  * @param workers whether each connector distributes its tunnels over several IKE daemons, each with
  *     its own port
+ * @param join whether the TCP port also accepts join requests
  * @param hosts the host names among the public addresses of each connector, by node name
  */
 public record ConnectorPorts(
-    int udp, int tcp, boolean workers, SortedMap<String, List<String>> hosts) {
+    int udp, int tcp, boolean workers, boolean join, SortedMap<String, List<String>> hosts) {
   public static final ConnectorPorts DEFAULT = new ConnectorPorts(0, 0, false);
 
   public ConnectorPorts {
-    hosts = ImmutableCopies.sortedMap(hosts, List::copyOf);
+    hosts = ImmutableCopies.sortedMap(Objects.requireNonNullElseGet(hosts, TreeMap::new), List::copyOf);
   }
 
   public ConnectorPorts(int udp, int tcp, boolean workers) {
-    this(udp, tcp, workers, new TreeMap<>());
+    this(udp, tcp, workers, false, new TreeMap<>());
   }
 
   public ConnectorPorts withHosts(SortedMap<String, List<String>> other) {
-    return new ConnectorPorts(udp, tcp, workers, other);
+    return new ConnectorPorts(udp, tcp, workers, join, other);
   }
 }

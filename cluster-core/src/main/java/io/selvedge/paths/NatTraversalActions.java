@@ -23,7 +23,6 @@ import java.util.SortedSet;
  * @param serverNames the host name of each endpoint whose connector has one
  * @param uplinks the local addresses from which to reach connectors; empty if the host's routes
  *     decide
- * @param tcpPort the port on which to accept TCP-encapsulated tunnels; 0 for none
  */
 public record NatTraversalActions(
     SortedSet<IkeEndpoint> punches,
@@ -31,8 +30,7 @@ public record NatTraversalActions(
     Map<IpAddress, IpAddress> stunClients,
     Map<IkeEndpoint, ConnectorEndpoint> forwards,
     Map<ConnectorEndpoint, String> serverNames,
-    Set<IpAddress> uplinks,
-    int tcpPort) {
+    Set<IpAddress> uplinks) {
   public NatTraversalActions {
     punches = ImmutableCopies.sortedSet(punches);
     stunServers = ImmutableCopies.sortedSet(stunServers);

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The choice of the endpoint through which a node reaches one connector.
  *
  * @param current the endpoint of the tunnel; null for the most preferred one
- * @param trial the endpoint that a second tunnel tests without carrying traffic, or null
+ * @param trial the endpoint that a second tunnel tests without other traffic, or null
  * @param learned the addresses that the node knows besides those in its records
  */
 public record ConnectorChoice(

@@ -68,7 +68,7 @@ public record ConnectorEndpoint(Transport transport, String host, int port) {
     return IpAddress.of(ByteBuffer.allocate(4).putInt(0x7f80_0000 | hash << 2 | 1).array());
   }
 
-  /** Returns the ports to which the IKE daemon sends. The last one carries the tunnel. */
+  /** Returns the ports to which the IKE daemon sends. The tunnel uses the last one. */
   public List<Integer> ikePorts() {
     return IpsecResource.Connection.portsFrom(isForwarded() ? LOOPBACK_PORT : port);
   }

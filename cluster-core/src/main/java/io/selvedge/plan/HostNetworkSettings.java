@@ -83,6 +83,12 @@ public record HostNetworkSettings(
   public static final int TUNNEL_MTU = 1400;
 
   /**
+   * The MTU of an IPv6 route whose tunnel passes less than 1,280 bytes, the minimum of IPv6 (RFC
+   * 8200, section 5). The firewall recognizes such routes by the extra byte.
+   */
+  public static final int NARROW_IPV6_MTU = 1281;
+
+  /**
    * The name of Selvedge's own device on nodes that run Calico. Calico takes the address of the
    * newest device as the node address, unless the device name matches its exclusion list, as this
    * name does.

@@ -41,6 +41,8 @@ public final class IncrementalPlanner {
   /** The last plan without the additions for other clusters. */
   private @Nullable NodeNetworkPlan plan;
 
+  private @Nullable NodeNetworkPlan result;
+
   public IncrementalPlanner(RecordSubjectId self, HostNetworkSettings config) {
     this.self = self;
     this.config = config;
@@ -68,8 +70,12 @@ public final class IncrementalPlanner {
       next = next.withAllTunnels(all -> local.uplinks().applyTo(all, underlay));
       next = ConnectorFailoverRouteRewriter.of(next, view, local.reachable());
       next = RemoteClusterRouteRewriter.of(next, view, local.reachable());
-      return underlay.withEdgeRoutes(
+      next = underlay.withEdgeRoutes(
           underlay.withOverlapExceptions(next, view), local.unresponsive());
+      if (result == null || !next.equals(result)) {
+        result = next;
+      }
+      return result;
     } catch (RuntimeException bug) {
       reset();
       clusterSet.reset();

@@ -325,7 +325,9 @@ public sealed interface KernelIpResource extends HostNetworkResource {
     }
 
     public Route withMtu(int newMtu) {
-      return new Route(to, table, metric, tos, device, via, source, newMtu, encapsulation);
+      boolean isNarrow = to.isV6() && newMtu != 0 && newMtu < 1280;
+      int usable = isNarrow ? HostNetworkSettings.NARROW_IPV6_MTU : newMtu;
+      return new Route(to, table, metric, tos, device, via, source, usable, encapsulation);
     }
 
     public Route withDevice(String newDevice) {

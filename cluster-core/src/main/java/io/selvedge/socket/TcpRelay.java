@@ -80,8 +80,7 @@ public final class TcpRelay implements AutoCloseable {
   private void serve(Socket client) {
     try (client;
         var upstream = connect()) {
-      Thread.ofVirtual().name("tcp-relay-out").start(() -> copy(upstream, client));
-      copy(client, upstream);
+      splice(client, upstream);
     } catch (IOException | CompletionException failed) {
       LOG.debug("failed to connect to a server: {}", failed.getMessage());
     } finally {
@@ -114,6 +113,12 @@ public final class TcpRelay implements AutoCloseable {
     } catch (IOException failed) {
       LOG.trace("failed to connect to {}: {}", server, failed.getMessage());
     }
+  }
+
+  /** Copies data in both directions, until one side closes its connection or is idle. */
+  public static void splice(Socket client, Socket upstream) {
+    Thread.ofVirtual().name("tcp-relay-out").start(() -> copy(upstream, client));
+    copy(client, upstream);
   }
 
   private static void copy(Socket from, Socket to) {

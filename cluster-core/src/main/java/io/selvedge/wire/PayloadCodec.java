@@ -165,6 +165,7 @@ final class PayloadCodec {
             .setConnectorUdpPort(settings.ports().udp())
             .setConnectorTcpPort(settings.ports().tcp())
             .setConnectorWorkers(settings.ports().workers())
+            .setJoinOnTcpPort(settings.ports().join())
             .setRequirePostQuantum(settings.requirePostQuantum())
             .setKubeDnsNotRedirected(settings.dns().kubeDnsNotRedirected());
     settings
@@ -221,6 +222,7 @@ final class PayloadCodec {
             optionalPort("settings.connector_udp_port", proto.getConnectorUdpPort()),
             optionalPort("settings.connector_tcp_port", proto.getConnectorTcpPort()),
             proto.getConnectorWorkers(),
+            proto.getJoinOnTcpPort(),
             hosts),
         dns(proto),
         proto.getRequirePostQuantum());

@@ -27,9 +27,14 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(name = "service", value = AuditedStateFact.DeclaredService.class)
 })
 public sealed interface AuditedStateFact {
-  /** The settings of the fabric. */
+  /**
+   * The settings of the fabric.
+   *
+   * @param connectorAddresses the host names of each connector, or else its public addresses
+   */
   record DeclaredFabricSettings(
-      String cluster, List<String> clusterCidrs, List<String> serviceCidrs, List<String> connectors)
+      String cluster, List<String> clusterCidrs, List<String> serviceCidrs, List<String> connectors,
+      List<String> connectorAddresses)
       implements AuditedStateFact {}
 
   /**

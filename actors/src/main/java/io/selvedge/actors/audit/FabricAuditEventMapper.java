@@ -21,7 +21,7 @@ final class FabricAuditEventMapper {
           summarize("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
       case FabricEvent.IntentAccepted(var revision, var digest, var fabric) ->
           summarize("intent revision %d accepted (digest %s)".formatted(revision, digest))
-              .withChanges(new AuditFactChange("settings", fact(fabric)));
+              .withChanges(new AuditFactChange("settings", fact(fabric), true));
       case FabricEvent.IntentPartAccepted(var revision) ->
           summarize(
               "intent revision %d accepted as one part of a large change".formatted(revision));
@@ -63,6 +63,10 @@ final class FabricAuditEventMapper {
         fabric.cluster(),
         TextFormatting.of(fabric.clusterCidrs()),
         TextFormatting.of(fabric.serviceCidrs()),
-        List.copyOf(fabric.connectors().keySet()));
+        List.copyOf(fabric.connectors().keySet()),
+        fabric.connectors().entrySet().stream()
+            .map(each -> fabric.ports().hosts().getOrDefault(each.getKey(), TextFormatting.of(each.getValue())))
+            .flatMap(List::stream)
+            .toList());
   }
 }

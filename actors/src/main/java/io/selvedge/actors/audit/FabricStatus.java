@@ -12,10 +12,12 @@ import org.jspecify.annotations.Nullable;
  * by name.
  *
  * @param fabric the fabric's settings, or null if the fabric did not exist yet
+ * @param fabricSince the time of the last change of those settings
  */
 public record FabricStatus(
     Instant at,
     @Nullable DeclaredFabricSettings fabric,
+    Instant fabricSince,
     List<Node> nodes,
     List<Tunnel> tunnels,
     List<Community> communities,
@@ -28,7 +30,7 @@ public record FabricStatus(
   }
 
   FabricStatus at(Instant moment) {
-    return new FabricStatus(moment, fabric, nodes, tunnels, communities, services);
+    return new FabricStatus(moment, fabric, fabricSince, nodes, tunnels, communities, services);
   }
 
   /** Returns whether the status is empty, as it is before the fabric's first event. */

@@ -80,6 +80,7 @@ final class FabricStatusBuilder {
   private final List<TimestampedFact> communities = new ArrayList<>();
   private final SortedMap<String, Service> services = new TreeMap<>();
   private AuditedStateFact.@Nullable DeclaredFabricSettings fabric;
+  private Instant fabricSince = Instant.EPOCH;
 
   void add(TimestampedFact dated) {
     var id = dated.entity().id();
@@ -106,7 +107,10 @@ final class FabricStatusBuilder {
         node.addresses = value;
         node.since = dated.since();
       }
-      case AuditedStateFact.DeclaredFabricSettings value -> fabric = value;
+      case AuditedStateFact.DeclaredFabricSettings value -> {
+ fabric = value;
+ fabricSince = dated.since();
+ }
       case AuditedStateFact.Offline value ->
           outages.put(
               value.node(), new NodeHealthPeriod("offline", null, dated.since(), dated.until()));
@@ -145,6 +149,7 @@ final class FabricStatusBuilder {
     return new FabricStatus(
         moment,
         fabric,
+        fabricSince,
         nodeList,
         ranked.stream().map(SortableTunnel::tunnel).toList(),
         communities.stream()

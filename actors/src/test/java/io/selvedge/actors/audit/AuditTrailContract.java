@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
+import java.time.Instant;
 import static io.selvedge.actors.audit.AuditEventFactory.minute;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -167,7 +168,7 @@ abstract class AuditTrailContract {
   void returnsStatusAtRequestedTime() throws Exception {
     record(factory.sampleHour());
     assertThat(trail().statusAt(minute(-1)))
-        .isEqualTo(new FabricStatus(minute(-1), null, List.of(), List.of(), List.of(), List.of()));
+        .isEqualTo(new FabricStatus(minute(-1), null, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()));
     var early = trail().statusAt(minute(5.5));
     assertThat(early.nodes()).extracting(FabricStatus.Node::name).containsExactly("edge1", "edge2");
     assertThat(early.communities().getFirst().members()).containsExactly("edge1", "edge2");

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An endpoint works only if probes pass through its tunnel. IKE probes outside the tunnel merely
  * show which endpoints are worth trying. While the tunnel fails, it moves among the endpoints that
  * respond. All other endpoints, and the better ones while the tunnel works, are first tested by a
- * trial tunnel that carries no traffic. After a long failure, the attempts pause to save data.
+ * trial tunnel without other traffic. After a long failure, the attempts pause to save data.
  *
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
@@ -41,7 +41,7 @@ final class ConnectorEndpointStateMachine {
   private static final long PROBE_DELAY_MILLIS = 2_000;
 
   /** The time for which only others must respond, which exceeds a stall and a connector's start. */
-  private static final long SILENCE_MILLIS = 4_900;
+  private static final long NO_REPLY_MILLIS = 4_900;
 
   /** The time in which a tunnel must work on a fast link, unless its handshake is delayed. */
   private static final long ATTEMPT_MILLIS = 8_000;
@@ -187,7 +187,7 @@ final class ConnectorEndpointStateMachine {
     hasConnected |= sa.isPresent() && activeSa != attemptSa;
     if (works) {
       // The tunnel of an earlier attempt has recovered, or that of a better one has not come up.
-      if (inUse.isPresent() && (failing || now - changedAt > 2 * patience())) {
+      if (inUse.isPresent() && (failing || now - changedAt > 2 * attemptTimeout())) {
         endpoint = inUse.get();
       }
       inUse.ifPresent(this::remember);
@@ -243,24 +243,24 @@ final class ConnectorEndpointStateMachine {
       }
       // A busy connector drops handshakes, and installs the routes of its workers late.
       boolean isBusy = !hasConnected || peer.alternates().worker() != null;
-      if (now - attemptAt < patience() + (isBusy ? ATTEMPT_MILLIS : 0)) {
+      if (now - attemptAt < attemptTimeout() + (isBusy ? ATTEMPT_MILLIS : 0)) {
         return endpoint;
       }
       fail(endpoint, hasConnected, now);
       tried.add(endpoint);
       attemptAt = NEVER;
       if (savesData) {
-        pausedUntil = now + ROUND_MILLIS / responding.size() - patience();
+        pausedUntil = now + ROUND_MILLIS / responding.size() - attemptTimeout();
       }
     } else {
       attemptAt = NEVER;
-      long silentSince = seriesOf(endpoint).last();
+      long lastReply = seriesOf(endpoint).last();
       if (responding.stream()
           .map(this::seriesOf)
           .noneMatch(other ->
-              other.last() - Math.max(other.first(), silentSince)
-                  >= SILENCE_MILLIS + retransmissionMillis())) {
-        if (savesData && responding.isEmpty() && now - pausedUntil > patience()) {
+              other.last() - Math.max(other.first(), lastReply)
+                  >= NO_REPLY_MILLIS + retransmissionMillis())) {
+        if (savesData && responding.isEmpty() && now - pausedUntil > attemptTimeout()) {
           pausedUntil = now + MAX_INTERVAL_MILLIS;
         }
         return endpoint;
@@ -311,7 +311,7 @@ final class ConnectorEndpointStateMachine {
     var tested = trial;
     // An endpoint that has begun to respond may be about to work again.
     boolean passed = trialReplies >= TRIAL_REPLIES && attemptAt == NEVER;
-    if (tested == null || (!passed && now - trialAt < patience())) {
+    if (tested == null || (!passed && now - trialAt < attemptTimeout())) {
       return endpoint;
     }
     trial = null;
@@ -334,13 +334,14 @@ final class ConnectorEndpointStateMachine {
             .filter(each -> !failing && responds(each, now))
             .filter(each -> RetryState.isDue(retries.get(each), now))
             .findFirst();
-    // Some firewalls drop IKE probes, but pass tunnels.
-    var silent = others.stream().filter(each -> !responds(each, now)).toList();
+    // Some firewalls drop IKE probes over UDP, but pass tunnels.
+    var unanswered =
+        others.stream().filter(each -> !each.transport().isStream() && !responds(each, now)).toList();
     if (next.isEmpty()
-        && !silent.isEmpty()
+        && !unanswered.isEmpty()
         && now - Math.max(trialAt, changedAt + BURST_MILLIS)
             >= (failing ? interval(now) : RETRY_MAX_MILLIS)) {
-      next = Optional.of(silent.get(Math.floorMod(blindTrials++, silent.size())));
+      next = Optional.of(unanswered.get(Math.floorMod(blindTrials++, unanswered.size())));
     }
     if (next.isPresent()) {
       trial = next.get();
@@ -382,7 +383,7 @@ final class ConnectorEndpointStateMachine {
   }
 
   /** Returns the time for a handshake and a probe, which is longer on a slow or lossy link. */
-  private long patience() {
+  private long attemptTimeout() {
     long unmeasured = firstReplyDelay == Long.MAX_VALUE ? 0 : Math.clamp(firstReplyDelay, 0, 4_000);
     long roundTrip = quality.isMeasured() ? quality.timeoutMillis() : unmeasured;
     return ATTEMPT_MILLIS + 6 * roundTrip + 2 * retransmissionMillis();

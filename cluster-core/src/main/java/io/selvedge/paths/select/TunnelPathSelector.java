@@ -147,8 +147,7 @@ public final class TunnelPathSelector {
             relays.connectors().stream()
                 .flatMap(peer -> Stream.ofNullable(peer.alternates().endpoints()))
                 .flatMap(each -> Stream.ofNullable(each.source()))
-                .collect(Collectors.toSet()),
-            tcpPort(plan));
+                .collect(Collectors.toSet()));
     var localRecords =
         Stream.<Payload>concat(
                 Stream.ofNullable(relays.failover().activeConnectors()),
@@ -284,15 +283,6 @@ public final class TunnelPathSelector {
           tunnel,
           routes);
     }
-  }
-
-  private static int tcpPort(NodeNetworkPlan plan) {
-    return RelaySelector.isConnector(plan)
-        ? plan.peers().values().stream()
-            .mapToInt(peer -> peer.alternates().tcpPort())
-            .findFirst()
-            .orElse(0)
-        : 0;
   }
 
   /**

@@ -125,7 +125,7 @@ public final class PolicyNatAddressMapBuilder {
         .map(KernelIpResource.Address::address)
         .filter(each ->
             !each.equals(plan.ownAddress()) && !ClusterSetAdmission.CONTROL_RANGE.contains(each))
-        .filter(each -> !each.isWithin(clusterCidrs))
+        .filter(each -> !each.isWithin(clusterCidrs) && !each.equals(plan.trialAddress()))
         .toList();
   }
 

@@ -400,11 +400,14 @@ public final class RecordReplicationStateMachine {
     gossip(new GossipStateMachine.Tick(), now, random);
     switch (duplicateKeyGuard.tick()) {
       case SigningKeyCloneDetector.Wait _ -> {}
-      case SigningKeyCloneDetector.Republish(var seen) ->
-          gossip(
-              new GossipStateMachine.RecordsPublished(own.supersede(records(), seen)), now, random);
-      case SigningKeyCloneDetector.StopPublishing(var seen) ->
-          effects.add(new ReplicationEffect.DuplicateIdentity(seen));
+      case SigningKeyCloneDetector.Republish(var seen) -> {
+        gossip(
+            new GossipStateMachine.RecordsPublished(own.supersede(records(), seen)), now, random);
+        ownRecordsDirty = true;
+        podAddresses.invalidate();
+      }
+      case SigningKeyCloneDetector.Report(var duplicate) ->
+          effects.add(new ReplicationEffect.DuplicateIdentity(duplicate));
     }
     writeOwn(now, random);
     writePodAddresses(tickInterval, now, random);

@@ -71,11 +71,8 @@ public sealed interface ReplicationEffect {
   record Rejected(String from, GossipRejectionReason cause, String detail)
       implements ReplicationEffect {}
 
-  /**
-   * Signals that another running node uses this node's key, and that this node has stopped
-   * publishing records.
-   */
-  record DuplicateIdentity(RecordVersion seen) implements ReplicationEffect {}
+  /** Reports that another running node has begun or ceased to use this node's key. */
+  record DuplicateIdentity(boolean present) implements ReplicationEffect {}
 
   /** Signals that a peer has stopped using its direct path to this node. */
   record PeerFellBackToRelay(RecordSubjectId peer) implements ReplicationEffect {}

@@ -199,7 +199,7 @@ class ConnectorEndpointSelectorTest {
     return run(seconds, ike, esp, ike);
   }
 
-  /** Returns the sequence of the chosen endpoints. The predicates tell which packets pass. */
+  /** Returns the sequence of the chosen endpoints. The predicates decide which packets pass. */
   private List<ConnectorEndpoint> run(
       int seconds,
       Predicate<ConnectorEndpoint> ike,

@@ -37,7 +37,8 @@ final class FakeEdge {
   /** The time in milliseconds after which an unanswered probe is reported as missed. */
   static final long TIMEOUT = 500;
 
-  private final TunnelPathSelector logic = new TunnelPathSelector(new ProbeReplyLog());
+  private final ProbeReplyLog probes = new ProbeReplyLog();
+  private final TunnelPathSelector logic = new TunnelPathSelector(probes);
   private final NodeNetworkPlan plan;
   private final Map<String, IkeSa> established = new TreeMap<>();
   private final List<IkeDaemonAction> done = new ArrayList<>();
@@ -61,6 +62,9 @@ final class FakeEdge {
       logic.onConnectorTimeout(unanswered.removeFirst().getValue(), now);
     }
     for (var peer : plan.peers().values()) {
+      if (due && established.containsKey(peer.name()) && up.test(peer.name())) {
+        probes.answered(peer.address(), 1, now);
+      }
       if (last == null || !last.monitoredConnectors().contains(peer.address())) {
         continue;
       }
@@ -120,7 +124,7 @@ final class FakeEdge {
   }
 
   private IkeSa.ChildSa child(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
-    return new IkeSa.ChildSa(++lastId, local, remote, "", "", 0, 0);
+    return new IkeSa.ChildSa(++lastId, local, remote, "", "", 1, 0);
   }
 
   private void put(PeerTunnelPlan peer, long id, List<IkeSa.ChildSa> children) {

@@ -61,8 +61,8 @@ class StaleSaDetectorTest {
   }
 
   @Test
-  void keepsUnresponsiveTunnelWhileIkeProbesFail() {
-    for (int second = 0; second < 600; second++) {
+  void keepsUnresponsiveTunnelForFiveMinutesWhileIkeProbesFail() {
+    for (int second = 0; second < 299; second++) {
       assertThat(second(0).actions()).isEmpty();
     }
     assertThat(step(0).ikeProbeTargets()).containsExactly(ENDPOINT);

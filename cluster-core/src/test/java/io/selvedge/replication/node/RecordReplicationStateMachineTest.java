@@ -159,17 +159,22 @@ class RecordReplicationStateMachineTest {
   }
 
   @Test
-  void stopsPublishingWhenAnotherNodeUsesSameKey() {
+  void pausesPublishingWhileAnotherNodeUsesSameKey() {
     endpoint(UNDERLAY);
     var effects = new ArrayList<ReplicationEffect>();
-    for (int round = 1; round <= 8; round++) {
+    for (int round = 1; round <= 4; round++) {
       receiveRecord(1, ownEndpoint(1_000L * round));
       effects.addAll(tick(20));
     }
-    assertThat(effects).filteredOn(DuplicateIdentity.class::isInstance).hasSize(1);
+    assertThat(effects).containsOnlyOnce(new DuplicateIdentity(true));
     var before = endpointVersion();
     node.on(new ReplicationInputEvent.UnderlayChanged(List.of(MOVED)), NOW, random);
     assertThat(endpointVersion()).isEqualTo(before);
+
+    assertThat(tick(90)).contains(new DuplicateIdentity(false));
+    var recovered = endpointVersion();
+    assertThat(recovered).isGreaterThan(before);
+    assertThat(endpoint(MOVED)).as("the move is already published").isEqualTo(recovered);
   }
 
   @Test

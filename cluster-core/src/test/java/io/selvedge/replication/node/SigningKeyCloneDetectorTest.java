@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Action;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Republish;
-import io.selvedge.replication.node.SigningKeyCloneDetector.StopPublishing;
+import io.selvedge.replication.node.SigningKeyCloneDetector.Report;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Wait;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,15 +27,19 @@ class SigningKeyCloneDetectorTest {
   }
 
   @Test
-  void stopsPublishingAfterThreeConflicts() {
+  void pausesPublishingAfterThreeConflictsAndRecoversWhenTheyEnd() {
     var actions = new ArrayList<Action>();
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 50; i++) {
       guard.seen(SEEN);
       actions.addAll(actions(1));
     }
     var republish = new Republish(SEEN);
-    assertThat(actions).containsExactly(republish, republish, republish, new StopPublishing(SEEN));
+    assertThat(actions).containsExactly(republish, republish, republish, new Report(true));
     assertThat(guard.isDuplicateDetected()).isTrue();
+
+    assertThat(actions(SigningKeyCloneDetector.PAUSE_TICKS)).containsExactly(republish);
+    assertThat(guard.isDuplicateDetected()).isFalse();
+    assertThat(actions(2 * SigningKeyCloneDetector.PAUSE_TICKS)).containsExactly(new Report(false));
   }
 
   @Test

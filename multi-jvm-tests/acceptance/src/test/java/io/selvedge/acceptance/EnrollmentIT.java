@@ -2,6 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
+import io.selvedge.lab.Netns;
+import io.selvedge.disk.AtomicFile;
+import io.selvedge.model.ImmutableCopies;
+import java.util.zip.ZipInputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -48,6 +52,7 @@ class EnrollmentIT {
         serviceCIDRs: [10.96.0.0/16]
         connectors: [{ node: cloud1, publicAddresses: [10.88.0.1] }]
       """;
+  private static final String PROXY = "http://10.88.0.3:3128";
   private static final Pattern TOKEN = Pattern.compile("selvedge join (\\S+)\\s");
 
   @TempDir private Path directory;
@@ -171,6 +176,76 @@ class EnrollmentIT {
           assertThat(cloud("get", "enrollments")).containsPattern("edge1 +revoked");
           assertThat(cloud("history", "edge1")).containsPattern("revo[kc]");
         });
+  }
+
+  @Test
+  void joinsAndConnectsThroughOnlyAnHttpProxy() throws IOException, InterruptedException {
+    var fabric = directory.resolve("intent/fabric.yaml");
+    Files.writeString(fabric, FABRIC + "  connectorTCPPort: 443\n  joinOnTCPPort: true\n");
+    selvedge("enroll root --to root");
+    selvedge("enroll authority --fabric harbour --root root --to authority");
+    selvedge("enroll node cloud1 --authority authority --manifests intent --to enrolled");
+    start(1, "cloud1", authoritySettings());
+    new Netns(netns(SWITCH))
+        .nft("table bridge site { chain forward { type filter hook forward priority 0;"
+                + " iifname port2 oifname port1 drop; iifname port1 oifname port2 drop; }; }");
+    startSquid(3, "shop", "correct-horse");
+    awaitStatus("cloud1", "\"health\":\"healthy\"");
+
+    var credentials = directory.resolve("credentials");
+    var invitation = invitations(invite("edge1"), 1).getFirst();
+    var environment = "JAVA_TOOL_OPTIONS=-Dselvedge.node.connector.proxy-credentials=" + credentials;
+    var host = ImmutableCopies.concat(enterHost(2), List.of("env", environment));
+    var folder = directory.resolve("enrolled/edge1").toString();
+    for (var password : List.of("mistyped", "correct-horse")) {
+      AtomicFile.writeSecret(credentials, "shop:" + password + "\n");
+      var join =
+          ForkedSelvedge.start(
+              host, directory.resolve("joined.out"), "join", invitation, "--folder", folder, "--proxy", PROXY);
+      boolean isWrong = password.equals("mistyped");
+      assertThat(join.process().waitFor() != 0).as(join.readOutput()).isEqualTo(isWrong);
+      assertThat(join.readOutput())
+          .contains(isWrong ? "the proxy rejects the credentials" : "joined as node edge1")
+          .doesNotContain(password);
+    }
+    assertThat(directory.resolve("enrolled/node.conf")).content().contains(PROXY);
+
+    start(2, "edge1", "connector { proxy = \"%s\", proxy-credentials = \"%s\" }".formatted(PROXY, credentials));
+    awaitStatus("edge1", "\"transport\":\"proxy\"");
+    awaitStatus("edge1", "\"health\":\"healthy\"");
+
+    selvedge("support-bundle --config edge1.conf --output bundle.zip");
+    var written = new StringBuilder(Files.readString(directory.resolve("edge1.log")));
+    try (var bundle = new ZipInputStream(Files.newInputStream(directory.resolve("bundle.zip")))) {
+      while (bundle.getNextEntry() != null) {
+        written.append(new String(bundle.readAllBytes(), StandardCharsets.UTF_8));
+      }
+    }
+    assertThat(written.toString())
+        .contains(PROXY)
+        .doesNotContain("correct-horse", "c2hvcDpjb3JyZWN0LWhvcnNl");
+  }
+
+  /** Starts a proxy that allows one user to connect to port 443. */
+  private void startSquid(int host, String user, String password) throws IOException {
+    var config =
+        """
+        http_port 3128
+        pid_filename none
+        access_log none
+        cache_log /dev/null
+        pinger_enable off
+        dns_nameservers 127.0.0.1
+        auth_param basic program /usr/bin/sed -u -e s/^%s.%s$/OK/;t -e s/.*/ERR/
+        acl user proxy_auth REQUIRED
+        acl https port 443
+        http_access allow CONNECT https user
+        http_access deny !user
+        http_access deny all
+        """;
+    var file = Files.writeString(directory.resolve("squid.conf"), config.formatted(user, password));
+    new Netns(netns(host))
+        .start(directory.resolve("squid.log"), "squid", "-N", "-d1", "-n", PREFIX, "-f", file.toString());
   }
 
   private void awaitStatus(String node, String text) {

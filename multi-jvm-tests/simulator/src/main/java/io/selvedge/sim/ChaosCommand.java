@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
+import java.util.stream.Stream;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.sim.scenario.ClusterSetScenarioGenerator;
 import io.selvedge.sim.scenario.NetworkPolicyGenerator;
@@ -77,6 +78,11 @@ public final class ChaosCommand implements Callable<Integer> {
   private boolean weakLinks;
 
   @Option(
+      names = "--restricted-networks",
+      description = "Simulate firewalls that block random ways to the connectors.")
+  private boolean restrictedNetworks;
+
+  @Option(
       names = "--report",
       paramLabel = "FILE",
       description = "Write the failure report to this file (default: chaos-SEED.md).")
@@ -125,10 +131,13 @@ public final class ChaosCommand implements Callable<Integer> {
   }
 
   private LongFunction<SimulationScenario> generator() {
-    if (clusterSet && networkPolicy) {
+    if (Stream.of(clusterSet, networkPolicy, restrictedNetworks).filter(on -> on).count() > 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--cluster-set and --network-policy cannot be combined; use one of them");
+          "--cluster-set, --network-policy and --restricted-networks cannot be combined; use one of them");
+    }
+    if (restrictedNetworks) {
+      return ScenarioGenerator::restrictedNetworks;
     }
     if (networkPolicy) {
       return NetworkPolicyGenerator::scenario;

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
+import io.selvedge.sim.check.ConnectorAccessInvariant;
 import io.selvedge.node.core.NodeAgentStateMachine;
 import io.selvedge.sim.check.ClusterSetLivenessChecks;
 import io.selvedge.sim.check.SafetyInvariants;
@@ -152,8 +153,17 @@ public final class Simulation {
 
   private SimulationResult run() {
     runner.schedule();
+    var access = new ConnectorAccessInvariant(world);
+    boolean isRestricted = scenario.hasRestrictedNetworks();
+    for (long at = 0; isRestricted && at < scenario.faultMillis(); at += 1_000) {
+      runUntil(at);
+      var _ = access.check();
+    }
     runUntil(scenario.faultMillis());
     runner.stopFaults(scenario.recoveryLoss());
+    if (isRestricted) {
+      await(ConnectorAccessInvariant.NAME, ConnectorAccessInvariant.TIMEOUT_MILLIS, access::check);
+    }
     await("false driver successes are detected", DETECTION_TIMEOUT_MILLIS, liveness::checkDrivers);
     long timeoutMillis =
         scenario.recoveryLoss() < HIGH_LOSS_RATE

@@ -41,6 +41,7 @@ public final class ViolationFormatter {
             + (scenario.clusterCount() > 1 ? " --cluster-set" : "")
             + (scenario.hasPolicies() ? " --network-policy" : "")
             + (scenario.hasWeakLinks() ? " --weak-links" : "")
+            + (scenario.hasRestrictedNetworks() ? " --restricted-networks" : "")
             + " --shrink");
     lines.add("");
     lines.add(

@@ -69,6 +69,14 @@ class SimulationIT {
   }
 
   @Test
+  void connectsEdgesThroughRestrictedNetworks() throws IOException {
+    assertNoViolation(
+        new MultiSeedSimulation(
+                ScenarioGenerator::restrictedNetworks, 1, FIXED_SEED_COUNT / 2, SimulationIT::print, () -> false)
+            .run());
+  }
+
+  @Test
   void sameSeedProducesSameOutcome() {
     for (long seed = 1; seed <= (TestRunSettings.isFull() ? 3 : 1); seed++) {
       assertThat(Simulation.of(seed)).isEqualTo(Simulation.of(seed));

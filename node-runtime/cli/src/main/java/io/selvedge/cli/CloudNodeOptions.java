@@ -9,7 +9,6 @@ import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.enrollment.InvitationIssuer;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.OnlineNodeGrantWaiter;
-import io.selvedge.join.ClusterSetToken;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -91,8 +90,8 @@ final class CloudNodeOptions {
                   + " reach it")
               .formatted(node.name(), invitee));
     }
-    int port = node.joinPort();
     return new InvitationIssuer(
-        enrollment, reachable.stream().map(host -> ClusterSetToken.address(host, port)).toList());
+        enrollment,
+        InvitationIssuer.addresses(reachable, enrollment.effectiveIntent(), node.joinPort()));
   }
 }

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
+import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricStatus.NodeHealthPeriod;
 import io.selvedge.actors.audit.TunnelHealth;
@@ -119,7 +121,10 @@ public final class FabricStatusWithHealth {
                 tunnels.getOrDefault(name, Map.of())));
       }
     }
-    return HealthModelInputs.recorded(nodes, observations, outages, versions);
+    var addresses = status.fabric() == null ? List.<String>of() : status.fabric().connectorAddresses();
+    return new HealthModelInputs(
+        nodes, observations, outages, versions, List.of(), List.of(), RolloutReport.NONE,
+        new HealthModelInputs.ConnectorAddresses(addresses, status.fabricSince()));
   }
 
   private static TunnelState state(FabricStatus.TunnelEnd end) {

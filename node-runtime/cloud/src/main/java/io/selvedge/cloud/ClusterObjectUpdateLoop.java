@@ -97,9 +97,8 @@ record ClusterObjectUpdateLoop(
   private JoinServerInfo server(Intent intent) throws IOException {
     var own = host.identity().grant();
     var addresses =
-        InvitationIssuer.hosts(own.name(), intent, enrollment.authority()).stream()
-            .map(each -> each + ":" + port)
-            .toList();
+        InvitationIssuer.addresses(
+            InvitationIssuer.hosts(own.name(), intent, enrollment.authority()), intent, port);
     if (addresses.isEmpty()) {
       throw new IOException(
           "node %s has no public address; run 'selvedge cluster invite NAME --address HOST'"

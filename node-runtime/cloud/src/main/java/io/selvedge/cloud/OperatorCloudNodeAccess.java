@@ -97,11 +97,10 @@ record OperatorCloudNodeAccess(
     if (tokens == null || hosts.isEmpty()) {
       return new JoinConfig(own.root().hex(), "", audience, Map.of(), "", List.of(), null);
     }
-    int port = tokens.port();
     var issuer =
         new InvitationIssuer(
             TokenJoinServer.enrollment(tokens, host),
-            hosts.stream().map(each -> each + ":" + port).toList());
+            InvitationIssuer.addresses(hosts, Objects.requireNonNull(intent()), tokens.port()));
     var invitations = new TreeMap<String, String>();
     issuer
         .ensureInvited(edges, Instant.now())

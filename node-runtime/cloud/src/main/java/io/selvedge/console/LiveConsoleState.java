@@ -257,7 +257,7 @@ final class LiveConsoleState implements AutoCloseable {
 
   private FabricStatus statusFromRecords(Instant now) {
     return new FabricStatus(
-        now, null, sources.grantedNodes().get(), List.of(), List.of(), List.of());
+        now, null, now, sources.grantedNodes().get(), List.of(), List.of(), List.of());
   }
 
   private static Map<String, @Nullable Object> withoutAge(RemoteClusterReport cluster) {

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.join.ClusterSetToken;
+import java.util.stream.Stream;
 import io.selvedge.authority.files.AuthorityFiles;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitation;
@@ -164,23 +166,31 @@ public record InvitationIssuer(NodeEnrollmentAdmin enrollment, List<String> join
    */
   public static List<String> hosts(String node, Intent intent, AuthorityDirectory authority) {
     var connectors = intent.fabric().connectors();
-    if (AuthorityFiles.isShared(authority.path())
-        || connectors.keySet().stream()
-            .map(name -> intent.nodes().get(name))
-            .allMatch(each -> each != null && each.roles().contains(NodeRole.AGENT))) {
-      return connectors.values().stream()
-          .flatMap(List::stream)
-          .limit(MAX_RELAY_ADDRESSES)
-          .map(InvitationIssuer::host)
-          .toList();
-    }
+    boolean isRelayed =
+        AuthorityFiles.isShared(authority.path())
+            || connectors.keySet().stream()
+                .map(name -> intent.nodes().get(name))
+                .allMatch(each -> each != null && each.roles().contains(NodeRole.AGENT));
+    var ports = intent.fabric().ports();
     var declared = intent.nodes().get(node);
-    return intent
-        .fabric()
-        .connectors()
-        .getOrDefault(node, declared == null ? List.of() : declared.publicAddresses())
-        .stream()
-        .map(InvitationIssuer::host)
+    var hosts = new ArrayList<String>();
+    for (var name : isRelayed ? connectors.keySet() : Set.of(node)) {
+      if (ports.join()) { // A proxy may allow only names.
+        hosts.addAll(ports.hosts().getOrDefault(name, List.of()));
+      }
+      connectors
+          .getOrDefault(name, declared == null ? List.of() : declared.publicAddresses())
+          .forEach(each -> hosts.add(host(each)));
+    }
+    return hosts.stream().limit(MAX_RELAY_ADDRESSES).toList();
+  }
+
+  /** Adds ports to the hosts that have none. The connectors' TCP port, if enabled, comes first. */
+  public static List<String> addresses(List<String> hosts, Intent intent, int joinPort) {
+    var ports = intent.fabric().ports();
+    return Stream.of(ports.join() ? ports.tcp() : joinPort, joinPort)
+        .flatMap(port -> hosts.stream().map(host -> ClusterSetToken.address(host, port)))
+        .distinct()
         .toList();
   }
 

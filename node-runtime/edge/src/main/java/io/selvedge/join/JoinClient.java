@@ -2,6 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
+import java.nio.file.Files;
+import java.util.Optional;
+import io.selvedge.file.SecretFile;
+import io.selvedge.node.settings.ConnectorSettings;
+import java.net.ProxySelector;
+import java.net.PasswordAuthentication;
+import java.net.Authenticator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -44,6 +51,9 @@ public final class JoinClient implements AutoCloseable {
    */
   public static final String CA_HEADER = "Selvedge-Ca";
 
+  /** The ALPN name (RFC 7301) by which a connector's TCP port distinguishes a join from a tunnel. */
+  public static final String PROTOCOL = "selvedge-join";
+
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
   /**
@@ -68,13 +78,35 @@ public final class JoinClient implements AutoCloseable {
 
   JoinClient(NodeInvitation invitation) {
     this.invitation = invitation;
-    this.client =
+    var tls = new SSLParameters(null, new String[] {"TLSv1.3"});
+    tls.setApplicationProtocols(new String[] {"http/1.1", PROTOCOL});
+    var builder =
         HttpClient.newBuilder()
             .sslContext(PinnedKeyTrustManager.context(invitation.serverFingerprint()))
-            .sslParameters(new SSLParameters(null, new String[] {"TLSv1.3"}))
+            .sslParameters(tls)
             .connectTimeout(CONNECT_TIMEOUT)
-            .version(HttpClient.Version.HTTP_1_1)
-            .build();
+            .version(HttpClient.Version.HTTP_1_1);
+    Optional.ofNullable(Authenticator.getDefault()).ifPresent(builder::authenticator);
+    this.client = builder.build();
+  }
+
+  /** Makes all clients of this process use the HTTP proxy of the settings, if they have one. */
+  public static void useProxy(ConnectorSettings settings) throws IOException {
+    var proxy = settings.proxy();
+    if (proxy == null) {
+      return;
+    }
+    System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
+    ProxySelector.setDefault(ProxySelector.of(proxy));
+    var file = settings.credentials();
+    var login = Files.exists(file) ? SecretFile.text(file).split(":", 2) : new String[] {""};
+    Authenticator.setDefault(
+        new Authenticator() {
+          @Override
+          protected PasswordAuthentication getPasswordAuthentication() {
+            return new PasswordAuthentication(login[0], login[login.length - 1].toCharArray());
+          }
+        });
   }
 
   /**
@@ -169,6 +201,8 @@ public final class JoinClient implements AutoCloseable {
       innermost = innermost.getCause();
     }
     var message = innermost.getMessage();
-    return message == null ? "no response" : message;
+    return message == null
+        ? "no response"
+        : message.replaceFirst("too many authentication attempts.*", "the proxy rejects the credentials");
   }
 }

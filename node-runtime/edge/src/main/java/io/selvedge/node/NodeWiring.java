@@ -184,8 +184,9 @@ record NodeWiring(
             UdpIkeProber::new,
             reflected ->
                 new HostNatTraversal(
-                    settings.stunPort(), sockets, reflected, statusRegistry.problems()),
+                    settings.stunPort(), sockets, reflected, settings.joinPort(), statusRegistry),
             new HostConnectorDiscovery(settings.dataDir(), connector.transports(), statusRegistry),
+            statusRegistry.problems(),
             activity,
             InstantSource.system()),
         statusRegistry,

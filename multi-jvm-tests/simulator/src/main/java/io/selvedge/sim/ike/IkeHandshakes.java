@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.Cidr;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.sim.ike.IkePacket.AuthReply;
@@ -46,7 +47,7 @@ final class IkeHandshakes {
         new AuthRequest(
             sa.spi,
             own.localId(),
-            own.remoteId(),
+            own.remoteId().replace(ConnectorEndpoints.TRIAL_SUFFIX, ""),
             own.localKey(),
             own.remoteKey(),
             own.localSelectors(),
@@ -68,6 +69,12 @@ final class IkeHandshakes {
       return;
     }
     var sa = daemon.add(connection, false, from);
+    var trial = connection.trial();
+    if (trial != null && trial.local().equals(request.responderSelectors())) {
+      daemon.establish(sa, request.initiatorSpi(), trial.local(), trial.remote());
+      daemon.reply(from, reply(request, sa));
+      return;
+    }
     // A connection can have a primary CHILD_SA and a transit CHILD_SA, for traffic forwarded
     // between connectors. Choose the one whose traffic selectors fit the proposal best.
     var transit = connection.transit();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
+import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
@@ -74,5 +75,5 @@ public sealed interface IkePacket {
   record Delete(long spi) implements IkePacket {}
 
   /** An ESP packet that contains one encrypted overlay packet. */
-  record Esp(long spi, OverlayPacket inner) implements IkePacket {}
+  record Esp(long spi, OverlayPacket inner) implements IkePacket, SimUnderlay.EspPayload {}
 }

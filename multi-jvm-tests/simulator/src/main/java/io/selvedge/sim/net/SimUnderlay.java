@@ -26,6 +26,7 @@ public final class SimUnderlay {
   private final TreeMap<Integer, SimNat> nats = new TreeMap<>();
   private final Map<IpAddress, Integer> natSites = new HashMap<>();
   private final Map<Integer, Uplink> uplinks = new HashMap<>();
+  private final SimConnectorAccess access = new SimConnectorAccess(this);
   private boolean stickyPorts;
   private LinkFaults faults = LinkFaults.NONE;
   private Receiver receiver = (_, _, _, _, _) -> {};
@@ -35,6 +36,9 @@ public final class SimUnderlay {
   public interface Receiver {
     void arrive(int node, int port, UdpEndpoint from, Object payload, boolean corrupt);
   }
+
+  /** A payload that firewalls recognize as ESP. */
+  public interface EspPayload {}
 
   /** The link between a site and the WAN. */
   private record Uplink(
@@ -64,6 +68,10 @@ public final class SimUnderlay {
     this.nodes = nodes;
     this.links = new SimLink[nodes * nodes];
     this.locations = new Location[nodes];
+  }
+
+  public SimConnectorAccess access() {
+    return access;
   }
 
   public void receiver(Receiver newReceiver) {
@@ -176,6 +184,7 @@ public final class SimUnderlay {
   /** Undoes all cuts, and removes the profiles of all sites. */
   public void restoreAll() {
     uplinks.clear();
+    access.restoreAll();
     for (var link : links) {
       if (link != null) {
         link.cuts = 0;
@@ -209,7 +218,7 @@ public final class SimUnderlay {
 
   /** Sends a datagram from the node's current underlay address, subject to NAT and link faults. */
   public void send(int node, int port, UdpEndpoint to, int bytes, Object payload) {
-    var route = route(node, port, to, true);
+    var route = access.route(node, port, to, payload instanceof EspPayload, () -> route(node, port, to, true));
     if (route == null) {
       return;
     }
@@ -252,13 +261,13 @@ public final class SimUnderlay {
   }
 
   /**
-   * Returns where a datagram would arrive now if no random fault affected it, or null if it has no
+   * Returns where an ESP packet would arrive now if no random fault affected it, or null if it has no
    * route or the link is cut.
    *
    * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
    */
   public @Nullable Route currentRoute(int node, int port, UdpEndpoint to, boolean sent) {
-    var route = route(node, port, to, sent);
+    var route = access.route(node, port, to, true, () -> route(node, port, to, sent));
     return route == null || isCut(node, route.node()) ? null : route;
   }
 

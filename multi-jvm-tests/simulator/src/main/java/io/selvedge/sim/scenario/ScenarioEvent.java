@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
+import io.selvedge.sim.net.SimConnectorAccess;
+import java.util.Set;
 import io.selvedge.sim.link.LinkProfile;
 
 /**
@@ -17,7 +19,7 @@ public sealed interface ScenarioEvent {
       case NodeEvent event -> event.node() == node;
       case LinkCut cut -> cut.from() == node || cut.to() == node;
       case LinkRestored restored -> restored.from() == node || restored.to() == node;
-      case NatReset _, SiteShaped _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ -> false;
+      case NatReset _, SiteShaped _, SiteRestricted _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ -> false;
     };
   }
 
@@ -66,6 +68,10 @@ public sealed interface ScenarioEvent {
 
   /** Changes the profile of a site's link to the WAN. */
   record SiteShaped(long at, int site, LinkProfile profile) implements ScenarioEvent {}
+
+  /** Replaces the rules with which a site's firewall blocks the ways to the connectors. */
+  record SiteRestricted(long at, int site, Set<SimConnectorAccess.Block> blocks)
+      implements ScenarioEvent {}
 
   /** Assigns a node a different underlay address. */
   record AddressChanged(long at, int node) implements NodeEvent {}

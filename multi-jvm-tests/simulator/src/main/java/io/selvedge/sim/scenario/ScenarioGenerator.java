@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
+import java.util.EnumSet;
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.net.LinkFaults;
 import io.selvedge.sim.scenario.ScenarioEvent.DriverKind;
 import io.selvedge.sim.scenario.ScenarioEvent.FaultKind;
@@ -46,6 +48,38 @@ public final class ScenarioGenerator {
    */
   public static SimulationScenario faultFree(long seed) {
     return new ScenarioGenerator(seed).generateFaultFree();
+  }
+
+  /**
+   * Generates a scenario in which the sites' firewalls block random ways to the connectors, and
+   * change at random. Some rules outlast the time after which an edge pauses its attempts.
+   */
+  public static SimulationScenario restrictedNetworks(long seed) {
+    return new ScenarioGenerator(seed).generateRestrictedNetworks();
+  }
+
+  private SimulationScenario generateRestrictedNetworks() {
+    faultMillis = 900_000;
+    sites.add(new ScenarioSiteSpec(0, false));
+    members.add(new ScenarioNode(0, true, 0));
+    for (int site = 1; site <= 2; site++) {
+      sites.add(new ScenarioSiteSpec(coinFlip() ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
+      members.add(new ScenarioNode(site, false, random.nextLong(3_000)));
+      for (long at = 0; at < faultMillis; at += random.nextLong(coinFlip() ? 500_000 : 150_000)) {
+        int eighths = 1 + random.nextInt(7);
+        var blocks = EnumSet.allOf(SimConnectorAccess.Block.class);
+        blocks.removeIf(_ -> random.nextInt(8) >= eighths);
+        events.add(new ScenarioEvent.SiteRestricted(at, site, blocks));
+      }
+    }
+    addCommunities();
+    addCrashes();
+    addEvents(3, at -> new ScenarioEvent.NatReset(at, random.nextInt(sites.size())));
+    if (random.nextInt(3) == 0) {
+      members.add(new ScenarioNode(0, true, 0));
+    }
+    var links = new LinkFaults(coinFlip() ? 0 : 0.02, 1 + random.nextInt(150), 10, 0, 0, 0, 0);
+    return new SimulationScenario(seed, sites, members, communities, links, events, faultMillis, 0);
   }
 
   private SimulationScenario generateFaultFree() {

@@ -92,6 +92,10 @@ public record SimulationScenario(
                 || event instanceof ScenarioEvent.SandboxStarted);
   }
 
+  public boolean hasRestrictedNetworks() {
+    return events.stream().anyMatch(ScenarioEvent.SiteRestricted.class::isInstance);
+  }
+
   public boolean hasWeakLinks() {
     return events.stream().anyMatch(ScenarioEvent.SiteShaped.class::isInstance);
   }

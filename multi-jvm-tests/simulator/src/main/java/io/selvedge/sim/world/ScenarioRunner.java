@@ -110,6 +110,8 @@ public final class ScenarioRunner {
       case NatReset(_, var site) -> world.underlay().clearNatMappings(site);
       case ScenarioEvent.SiteShaped(_, var site, var profile) ->
           world.underlay().shape(site, profile);
+      case ScenarioEvent.SiteRestricted(_, var site, var blocks) ->
+          world.underlay().access().restrict(site, blocks);
       case AddressChanged(_, var node) -> world.underlay().changeAddress(node);
       case CommunityJoined(_, var community, var node) -> {
         world.clusters().forEach(each -> each.authority().join(community, node));

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
@@ -102,7 +103,7 @@ public final class SimAuthority {
             new TreeSet<>(),
             null,
             CloudPodNetworkSettings.NONE,
-            ConnectorPorts.DEFAULT,
+            ports(),
             FabricDnsSettings.DEFAULT,
             false);
   }
@@ -116,14 +117,32 @@ public final class SimAuthority {
         new TreeSet<>(),
         null,
         CloudPodNetworkSettings.NONE,
-        ConnectorPorts.DEFAULT,
+        ports(),
         FabricDnsSettings.DEFAULT,
         false);
   }
 
+  private ConnectorPorts ports() {
+    if (!scenario.hasRestrictedNetworks()) {
+      return ConnectorPorts.DEFAULT;
+    }
+    var hosts = new TreeMap<String, List<String>>();
+    scenario.nodesOf(cluster).stream()
+        .filter(scenario::isConnector)
+        .forEach(node -> hosts.put(name(node), List.of(SimConnectorAccess.hostName(node))));
+    return new ConnectorPorts(0, SimConnectorAccess.TCP_PORT, false, false, hosts);
+  }
+
   private void add(int node) {
     if (scenario.isConnector(node)) {
-      connectors.put(name(node), List.of(underlay.addressOf(node)));
+      var addresses = new ArrayList<>(List.of(underlay.addressOf(node)));
+      if (scenario.hasRestrictedNetworks()) {
+        underlay.access().addConnector(node);
+        if (scenario.seed() % 2 == 0) { // Otherwise, only the name leads to the second address.
+          addresses.add(SimConnectorAccess.secondAddress(node));
+        }
+      }
+      connectors.put(name(node), addresses);
     }
     var member = scenario.members().get(node);
     var roles =

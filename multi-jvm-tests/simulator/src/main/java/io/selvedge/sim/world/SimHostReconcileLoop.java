@@ -6,7 +6,6 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
 import io.selvedge.node.core.NodeAgentInputEvent;
-import io.selvedge.node.paths.ConnectorDiscovery;
 import io.selvedge.node.paths.PodTrafficIdleTracker;
 import io.selvedge.node.paths.ProbeRateController;
 import io.selvedge.node.paths.TunnelPathController;
@@ -102,7 +101,7 @@ final class SimHostReconcileLoop {
                 kind -> (source, _, listener) -> new SimProber(node, source, listener, kind),
                 ikeProber::withListener,
                 traversal::withListener,
-                ConnectorDiscovery.NONE,
+                node.discovery(), new ActiveProblems(),
                 new PodTrafficIdleTracker(node.clock()::monotonicMillis),
                 node.clock()),
             node.clock()::monotonicMillis,

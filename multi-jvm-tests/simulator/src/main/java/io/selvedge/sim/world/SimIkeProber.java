@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.sim.ike.IkePacket;
@@ -10,7 +11,7 @@ import java.util.function.Consumer;
 
 /** Sends IKE probes over the simulated underlay from a dedicated UDP port. */
 final class SimIkeProber implements IkeProber {
-  static final int PORT = 4_999;
+  static final int PORT = SimConnectorAccess.PROBE_PORT;
 
   private final SimNode node;
 

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates NAT traversal over the underlay: UDP hole punching and STUN binding requests. TCP
- * encapsulation is not simulated.
+ * Simulates NAT traversal over the underlay: UDP hole punching, STUN binding requests and the
+ * forwarding of tunnels.
  */
 final class SimNatTraversal implements NatTraversal {
   private static final int STUN_PORT = 3478;
@@ -44,6 +44,7 @@ final class SimNatTraversal implements NatTraversal {
   @Override
   public void apply(NatTraversalActions actions) {
     stunClients = actions.stunClients().keySet();
+    node.world().underlay().access().forward(node.number(), actions.forwards());
     actions
         .punches()
         .forEach(to ->

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import java.util.Map;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -39,6 +40,7 @@ public final class SimNode {
   private final CrashInjector crashPoint = new CrashInjector();
   private final SimNodeStorage store;
   private final SimHostPolicyTable policyHost = new SimHostPolicyTable(this);
+  private final SimConnectorDiscovery discovery = new SimConnectorDiscovery(this);
   private final SimNodeClock clock;
   private final SplittableRandom random;
   private final SimHost host;
@@ -114,6 +116,10 @@ public final class SimNode {
 
   public SimNodeClock clock() {
     return clock;
+  }
+
+  SimConnectorDiscovery discovery() {
+    return discovery;
   }
 
   SimNodeStorage store() {
@@ -193,6 +199,7 @@ public final class SimNode {
     boolean reboot = rebootsWhenCrashed;
     world.trace(number, () -> reboot ? "host lost power" : "node agent crashed");
     process = null;
+    world.underlay().access().forward(number, Map.of());
     crashPoint.disarm();
     host.daemons().forEach(SimIkeDaemon::clearListeners);
     store.close(reboot, random);

@@ -200,8 +200,8 @@ final class SimReplicationLoop {
       case ReplicationEffect.Rejected(var from, var cause, var detail) ->
           world.trace(
               node.number(), () -> "rejected input from " + from + ", " + cause + ": " + detail);
-      case ReplicationEffect.DuplicateIdentity(var seen) ->
-          failIfHonest("wrongly reported a duplicate of its identity at version " + seen);
+      case ReplicationEffect.DuplicateIdentity _ ->
+          failIfHonest("wrongly reported a duplicate of its identity");
     }
   }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
+import java.util.TreeMap;
 import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.DeclaredManifestObject.Connector;
 import io.selvedge.intent.ManifestError;
@@ -210,6 +211,7 @@ final class CustomResourceParser {
                     "workloads",
                     "connectorPort",
                     "connectorTCPPort",
+                    "joinOnTCPPort",
                     "connectorWorkers",
                     "requirePostQuantum",
                     "connectors"));
@@ -289,10 +291,13 @@ final class CustomResourceParser {
 
   private static ConnectorPorts ports(YamlField spec) throws ManifestException {
     int udp = port(spec.find("connectorPort"));
+    int tcp = port(spec.find("connectorTCPPort"));
+    boolean join = spec.flag("joinOnTCPPort", false);
+    if (join && tcp == 0) {
+      throw spec.get("joinOnTCPPort", "").fault("needs a TCP port", "set spec.connectorTCPPort");
+    }
     return new ConnectorPorts(
-        udp == IKE_PORT ? 0 : udp,
-        port(spec.find("connectorTCPPort")),
-        spec.flag("connectorWorkers", false));
+        udp == IKE_PORT ? 0 : udp, tcp, spec.flag("connectorWorkers", false), join, new TreeMap<>());
   }
 
   private static int port(@Nullable YamlField field) throws ManifestException {

@@ -65,6 +65,7 @@ class NodeSettingsParserTest {
         .containsExactlyInAnyOrder(
             """
             name data-dir enrollment ipsec.charon dns.resolv-conf join-relay metrics.port
+            connector.proxy-credentials
             metrics.cloud-port cni.conf-dir cni.ipam-dir cni.results-dir cni.bin-dir
             cni.plugin-source cni.detect cni.probe-namespace services.root services.runtimes
             services.kubelets bootstrap.pod-selector bootstrap.service-account

@@ -43,6 +43,7 @@ class CrdFieldsTest {
         connectorPort: 4501
         connectorTCPPort: 443
         connectorWorkers: true
+        joinOnTCPPort: true
         requirePostQuantum: true
         cloudCNI: flannel
         networkPolicy: { enabled: false }

@@ -92,6 +92,7 @@ final class NftRules {
     rules.antiSpoofChains();
     rules.cleartextGuardChain();
     rules.masquerade();
+    rules.narrowPathChain();
     rules.rawOutputChain();
     var translation = fixed.translation();
     if (translation != null) {
@@ -425,6 +426,22 @@ final class NftRules {
       lines.add(match + " counter name \"clear_dropped\" drop");
     }
     table.baseChain("cleartext_guard", "filter hook postrouting priority srcnat + 10", lines);
+  }
+
+  /**
+   * Renders the chain for IPv6 routes with {@link HostNetworkSettings#NARROW_IPV6_MTU}. TCP sends
+   * packets of 1,000 bytes, and the flow label makes the ESP plugin fragment larger packets.
+   */
+  private void narrowPathChain() {
+    // The expression 'rt mtu' yields the MSS, and costs a route lookup.
+    var rule =
+        "meta nfproto ipv6 oifname %s %%s rt mtu %d %%s"
+            .formatted(encryptedDevices, HostNetworkSettings.NARROW_IPV6_MTU - 60);
+    table.baseChain(
+        "narrow_path",
+        "filter hook postrouting priority mangle",
+        rule.formatted("tcp flags syn", "tcp option maxseg size set 940"),
+        rule.formatted("meta length > 1000", "ip6 flowlabel set 0xfffff"));
   }
 
   private void masquerade() {

@@ -33,7 +33,8 @@ public final class HelpGroups implements IHelpSectionRenderer {
           new Group("Status", "status console history rollout"),
           new Group(
               "Troubleshooting",
-              "doctor connectivity why-not ping service resolve dns-log swanctl support-bundle"),
+              "doctor connectivity why-not ping service resolve dns-log swanctl support-bundle"
+ + " try-connector"),
           new Group("Security and Recovery", "cert revoke authority backup restore"));
 
   private final List<Group> groups;

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
+import io.selvedge.join.JoinClient;
+import io.selvedge.node.settings.ConnectorSettings;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
@@ -76,12 +78,21 @@ public final class JoinCommand extends CliCommand {
               + " is bound to, unless it has already joined as that Node.")
   private @Nullable Path tokenFile;
 
+  @Option(
+      names = "--proxy",
+      paramLabel = "URL",
+      description =
+          "HTTP proxy through which to join and to reach the connectors. Its credentials are read"
+              + " from /etc/selvedge/proxy-credentials.")
+  private String proxy = "";
+
   @Mixin private DryRunOption dryRun;
 
   @Override
   public Integer call() throws IOException {
     var text = token.equals("-") ? readStdin() : token;
     var endpoint = JoinServerInfo.parse(text);
+    JoinClient.useProxy(ConnectorSettings.withProxy(proxy));
     if (dryRun.isSet()) {
       if (tokenFile == null) {
         var joining = new NodeInvitationJoiner(NodeInvitation.parse(text), directory);
@@ -152,6 +163,9 @@ public final class JoinCommand extends CliCommand {
     var settings =
         "selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrollment = \"%s\" }"
             .formatted(node, directory.toAbsolutePath());
+    if (!proxy.isEmpty() && !NodeSocketClient.runsInPod()) {
+      settings += "\nselvedge.node.connector.proxy = \"" + proxy + "\"";
+    }
     if (!Files.exists(config)) {
       AtomicFile.write(config, settings + "\n");
     } else if (!isConfigFor(node, config)) {

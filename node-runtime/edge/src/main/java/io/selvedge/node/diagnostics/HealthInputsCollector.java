@@ -309,7 +309,8 @@ final class HealthInputsCollector {
             known.versions(),
             problems,
             rejected,
-            rollout);
+            rollout,
+            known.connectors());
 
     var communities = new LinkedHashMap<String, List<String>>();
     for (var name : view.communities().keySet()) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.paths.CloneDetector;
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.CONNECTOR;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
@@ -37,16 +38,29 @@ public final class HealthModel {
     var tunnels = new TunnelFailureRules(fabric);
 
     inputs.problems().forEach(problem -> fabric.cause(problem).namesNodes = true);
+    fabric.connectors.forEach(faults::addClone);
     fabric.observed.forEach(faults::addOwnProblems);
     new RolloutRules(fabric, inputs.rollout()).addProblems();
     outages.addLostNodes(node -> !fabric.is(node, EDGE), null);
     outages.addLostNodes(node -> fabric.is(node, EDGE), outages.causeOfAllOutages());
+    outages.warnOfStrandedEdges();
     tunnels.explainTunnels();
     tunnels.blameNodesWithoutWorkingTunnel();
     tunnels.groupRemainingTunnels();
     fabric.observed.forEach(faults::addSymptoms);
     tunnels.groupRelayedTunnels();
     return fabric.result();
+  }
+
+  /** A clone explains all symptoms of its node, for which either host may respond. */
+  private void addClone(String connector) {
+    var problem = fabric.problem(connector, CloneDetector.CODE);
+    var node = problem == null ? "" : problem.subject().replace("nodes/", "");
+    if (problem != null && fabric.nodes.containsKey(node) && !fabric.mainCause.containsKey(node)) {
+      fabric.hide(node, fabric.blame(node, problem)).namesNodes = true;
+      fabric.states.put(node, State.DEGRADED);
+      fabric.observed.remove(node);
+    }
   }
 
   /** Adds what a node has found on itself. The same problem on several nodes is one problem. */
@@ -88,6 +102,7 @@ public final class HealthModel {
     return NodeObservation.describesTunnel(problem)
         || problem.code().equals(LocalNodeHealth.ISOLATED)
         || problem.code().equals(LocalNodeHealth.EDGES_FAULT)
+        || LocalNodeHealth.isCloneOfPeer(problem)
         || isUnexplained(problem);
   }
 

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import java.time.Instant;
+import java.util.TreeSet;
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
 
@@ -71,6 +73,34 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
       cause.namesNodes = true;
       cause.nodes.addAll(lost);
       lost.forEach(name -> fabric.hide(name, cause));
+    }
+  }
+
+  /** Warns of the offline edges that will look for the connectors only at their last addresses. */
+  void warnOfStrandedEdges() {
+    var connectors = fabric.inputs.connectors();
+    var declared = connectors.declared();
+    boolean hasName = declared.stream().anyMatch(each -> !each.matches(".*:.*|[0-9.]+"));
+    var outdated = new TreeSet<String>();
+    fabric.mainCause.forEach((node, cause) -> {
+      if (fabric.is(node, EDGE) && fabric.state(node) == State.OFFLINE && !fabric.is(node, Trait.NOT_JOINED)) {
+        if (fabric.inputs.outages().getOrDefault(node, Instant.MAX).isBefore(connectors.since())) {
+          outdated.add(node);
+        } else if (!declared.isEmpty() && !hasName) {
+          cause.details.add(
+              "changing or removing the connectors' addresses (%s) now would strand the site"
+                  .formatted(FabricHealthAssessment.listed(declared)));
+        }
+      }
+    });
+    if (!outdated.isEmpty()) {
+      var warning =
+          Problem.warning(
+              "the connectors' addresses have changed since %s went offline, so removing the previous ones strands the site"
+                  .formatted(FabricHealthAssessment.listed(outdated)),
+              "keep a previous address reachable, or run 'selvedge try-connector %s' at the site"
+                  .formatted(declared.isEmpty() ? "ADDRESS" : declared.getLast()));
+      fabric.cause(warning.withCode("connector-addresses").withSubject("fabric")).namesNodes = true;
     }
   }
 

@@ -36,9 +36,6 @@ public interface ConnectorDiscovery {
   default void lookUp(
       String connector, List<String> hosts, Consumer<List<ConnectorChoice.Address>> found) {}
 
-  /** Reports whether a connector offers none of the {@link #transports}. */
-  default void onTransportsUnavailable(boolean unavailable) {}
-
   /** Publishes how each endpoint has failed, by connector name. */
   default void publish(Map<String, Map<ConnectorEndpoint, String>> failures) {}
 }

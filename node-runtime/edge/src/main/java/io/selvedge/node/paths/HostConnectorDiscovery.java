@@ -6,7 +6,6 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.model.IpAddress;
-import io.selvedge.model.Problem;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.ConnectorChoice.Address;
 import io.selvedge.plan.ConnectorEndpoint;
@@ -129,20 +128,5 @@ public final class HostConnectorDiscovery implements ConnectorDiscovery {
   @Override
   public void publish(Map<String, Map<ConnectorEndpoint, String>> failures) {
     status.connectorFailures().set(failures);
-  }
-
-  @Override
-  public void onTransportsUnavailable(boolean unavailable) {
-    if (unavailable) {
-      status
-          .problems()
-          .set(
-              "connector-transport",
-              Problem.warning(
-                  "selvedge.node.connector.transport needs a TCP port, so the tunnels use UDP",
-                  "set the Fabric's spec.connectorTCPPort"));
-    } else {
-      status.problems().clear("connector-transport");
-    }
   }
 }

@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.ConnectorPorts;
+import java.util.Objects;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
-import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
@@ -26,7 +28,8 @@ public final class HostNatTraversal implements NatTraversal {
   private final int stunPort;
   private final TunnelSockets sockets;
   private final Consumer<StunResult> onStunResult;
-  private final ActiveProblems problems;
+  private final int joinPort;
+  private final NodeStatusRegistry status;
   private final StunServer stun;
   private final Map<IkeEndpoint, TunnelForwarder> forwarders = new HashMap<>();
   private @Nullable NatTraversalSocket natSocket;
@@ -39,17 +42,20 @@ public final class HostNatTraversal implements NatTraversal {
    *
    * @param stunPort the STUN port, which is the same on all nodes of a fabric
    * @param onStunResult receives STUN results; may be called from any thread
-   * @param problems receives a fault for each port that cannot be opened
+   * @param joinPort the local port of the join server
+   * @param status provides the fabric's ports, and receives a fault if one cannot be opened
    */
   public HostNatTraversal(
       int stunPort,
       TunnelSockets sockets,
       Consumer<StunResult> onStunResult,
-      ActiveProblems problems) {
+      int joinPort,
+      NodeStatusRegistry status) {
     this.sockets = sockets;
     this.stunPort = stunPort;
     this.onStunResult = onStunResult;
-    this.problems = problems;
+    this.joinPort = joinPort;
+    this.status = status;
     this.stun = new StunServer(stunPort);
   }
 
@@ -65,11 +71,13 @@ public final class HostNatTraversal implements NatTraversal {
         "loopback UDP port %d",
         ConnectorEndpoint.LOOPBACK_PORT,
         () -> updateForwarders(actions));
-    attempt(
-        "tcp",
-        "TCP port %d (the Fabric's connectorTCPPort)",
-        actions.tcpPort(),
-        () -> listen(actions.tcpPort()));
+    var state = status.viewAndPlan();
+    var grant = state == null ? null : state.ownGrant();
+    var ports =
+        state != null && grant != null && grant.isConnector()
+            ? Objects.requireNonNull(state.view().settings()).payload().ports()
+            : ConnectorPorts.DEFAULT;
+    attempt("tcp", "TCP port %d (the Fabric's connectorTCPPort)", ports.tcp(), () -> listen(ports));
     attempt("nat-traversal", "UDP port %d", HostNetworkSettings.PUNCH_PORT, () -> send(actions));
   }
 
@@ -89,9 +97,9 @@ public final class HostNatTraversal implements NatTraversal {
   private void attempt(String faultKey, String portDescription, int port, SocketAction action) {
     try {
       action.run();
-      problems.clear(faultKey);
+      status.problems().clear(faultKey);
     } catch (IOException failed) {
-      problems.set(
+      status.problems().set(
           faultKey,
           Problem.error(
               "failed to open %s: %s"
@@ -135,13 +143,22 @@ public final class HostNatTraversal implements NatTraversal {
     }
   }
 
-  private void listen(int port) throws IOException {
+  @Override
+  public IpAddress origin(IpAddress sender) {
+    return tcpServer == null ? sender : tcpServer.origin(sender);
+  }
+
+  private void listen(ConnectorPorts ports) throws IOException {
+    int port = ports.tcp();
     if (tcpServer != null && tcpServer.port() != port) {
       tcpServer.close();
       tcpServer = null;
     }
     if (tcpServer == null && port != 0) {
       tcpServer = new TcpEncapServer(port, IpsecResource.Connection.NAT_PORT, sockets);
+    }
+    if (tcpServer != null) {
+      tcpServer.setJoinPort(ports.join() ? joinPort : 0);
     }
   }
 

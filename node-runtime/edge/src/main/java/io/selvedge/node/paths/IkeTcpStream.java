@@ -57,7 +57,7 @@ final class IkeTcpStream implements DatagramConnection {
   /**
    * Creates a stream.
    *
-   * @param outer the socket itself, or the TLS socket on top of it. Only the former is closed,
+   * @param outer the socket itself, or the TLS socket on top of it. Only the plain socket is closed,
    *     because closing TLS can block.
    */
   private IkeTcpStream(Socket socket, Socket outer) throws IOException {
@@ -75,11 +75,12 @@ final class IkeTcpStream implements DatagramConnection {
     return stream;
   }
 
-  /** Checks the prefix, of which the caller has already read {@code skipped} bytes. */
-  static IkeTcpStream accepted(Socket socket, Socket outer, int skipped) throws IOException {
+  /** Checks the prefix, whose first bytes the caller has already read. */
+  static IkeTcpStream accepted(Socket socket, Socket outer, byte[] start) throws IOException {
     var stream = new IkeTcpStream(socket, outer);
-    var rest = Arrays.copyOfRange(PREFIX, skipped, PREFIX.length);
-    if (!Arrays.equals(stream.in.readNBytes(rest.length), rest)) {
+    var prefix = Arrays.copyOf(start, PREFIX.length);
+    stream.in.readNBytes(prefix, start.length, PREFIX.length - start.length);
+    if (!Arrays.equals(prefix, PREFIX)) {
       throw new IOException("the TCP connection does not start with the IKETCP prefix (RFC 9329)");
     }
     return stream;

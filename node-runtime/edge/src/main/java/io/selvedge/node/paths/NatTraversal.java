@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.plan.ConnectorEndpoint;
 
@@ -20,6 +21,11 @@ public interface NatTraversal extends AutoCloseable {
   /** Returns why forwarding to an endpoint fails, or the given symptom if that is not known. */
   default String explain(ConnectorEndpoint endpoint, String symptom) {
     return symptom;
+  }
+
+  /** Returns the public address of a peer, whose tunnel over TCP arrives from a loopback address. */
+  default IpAddress origin(IpAddress sender) {
+    return sender;
   }
 
   @Override

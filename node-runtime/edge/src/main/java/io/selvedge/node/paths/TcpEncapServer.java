@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.join.JoinClient;
+import io.selvedge.socket.TcpRelay;
+import java.nio.charset.StandardCharsets;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.SocketOperations;
@@ -27,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * Accepts TCP-encapsulated tunnels (RFC 9329), with or without TLS, on a connector and forwards
  * their datagrams to the local IKE daemon, which authenticates clients as usual. A client counts as
  * unauthenticated until the daemon sends ESP to it. The number of unauthenticated connections is
- * limited, and a new connection evicts the oldest.
+ * limited, and a new connection evicts the oldest. Join requests are passed on to the join port, if that is enabled.
  */
 final class TcpEncapServer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
@@ -48,6 +51,11 @@ final class TcpEncapServer implements Closeable {
   /** The unauthenticated connections and their source prefixes, oldest first. */
   private final SequencedMap<Socket, Cidr> unauthenticated = new LinkedHashMap<>();
 
+  /** The last authenticated client behind each loopback source address. */
+  private final Map<IpAddress, IpAddress> origins = new ConcurrentHashMap<>();
+
+  private volatile int joinPort;
+
   TcpEncapServer(int port, int daemonPort, TunnelSockets tunnels) throws IOException {
     this.tunnels = tunnels;
     this.server = new ServerSocket(port, MAX_UNAUTHENTICATED);
@@ -57,6 +65,15 @@ final class TcpEncapServer implements Closeable {
 
   int port() {
     return server.getLocalPort();
+  }
+
+  /** Sets the local port to which join requests are forwarded, or 0 to refuse them. */
+  void setJoinPort(int port) {
+    joinPort = port;
+  }
+
+  IpAddress origin(IpAddress source) {
+    return origins.getOrDefault(source, source);
   }
 
   private void accept() {
@@ -98,13 +115,12 @@ final class TcpEncapServer implements Closeable {
   }
 
   private void serve(Socket socket) {
-    try (socket;
-        var stream = tunnels.accept(socket);
-        var udp = UdpChannels.bound(source(socket))) {
-      udp.connect(daemon);
-      Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));
-      while (!server.isClosed()) {
-        udp.write(stream.read());
+    try (socket) {
+      var start = TunnelSockets.readStart(socket);
+      if (new String(start, StandardCharsets.ISO_8859_1).contains(JoinClient.PROTOCOL)) {
+        forwardJoin(socket, start);
+      } else {
+        forwardTunnel(socket, start);
       }
     } catch (IOException ended) {
       LOG.atDebug().log(
@@ -115,9 +131,29 @@ final class TcpEncapServer implements Closeable {
     }
   }
 
+  private void forwardJoin(Socket socket, byte[] start) throws IOException {
+    if (joinPort != 0) {
+      try (var join = new Socket(daemon.getAddress(), joinPort, source(socket).getAddress(), 0)) {
+        join.getOutputStream().write(start);
+        TcpRelay.splice(socket, join);
+      }
+    }
+  }
+
+  private void forwardTunnel(Socket socket, byte[] start) throws IOException {
+    try (var stream = tunnels.accept(socket, start);
+        var udp = UdpChannels.bound(source(socket))) {
+      udp.connect(daemon);
+      Thread.ofVirtual().name("ike-tcp-out").start(() -> forwardReplies(udp, stream, socket));
+      while (!server.isClosed()) {
+        udp.write(stream.read());
+      }
+    }
+  }
+
   /**
-   * Returns a loopback source address derived from the client's address, so that the IKE daemon's
-   * per-address limits still distinguish clients.
+   * Returns a loopback source address derived from the client's address, so that the per-address
+   * limits of the IKE daemon and the join server still distinguish clients.
    */
   private static InetSocketAddress source(Socket socket) throws IOException {
     int hash = socket.getInetAddress().hashCode();
@@ -137,6 +173,7 @@ final class TcpEncapServer implements Closeable {
         if (!authenticated && length > Integer.BYTES && datagram.getInt(0) != 0) {
           authenticated = true;
           release(socket);
+          origins.put(IpAddress.of(source(socket).getAddress()), IpAddress.of(socket.getInetAddress()));
         }
         stream.write(datagram.array(), length);
       }

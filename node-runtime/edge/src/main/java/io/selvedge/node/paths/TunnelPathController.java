@@ -2,6 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.model.Problem;
+import java.util.ArrayList;
+import io.selvedge.model.TextFormatting;
+import io.selvedge.node.status.ActiveProblems;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
@@ -116,6 +121,7 @@ public final class TunnelPathController implements AutoCloseable {
       IkeProberFactory ikeProbers,
       Function<Consumer<StunResult>, NatTraversal> traversals,
       ConnectorDiscovery discovery,
+      ActiveProblems problems,
       PodTrafficIdleTracker activity,
       InstantSource clock) {}
 
@@ -128,6 +134,7 @@ public final class TunnelPathController implements AutoCloseable {
   private final Map<RecordType, Payload> published = new HashMap<>();
   private final TunnelPathSelector logic;
   private final PathProbes probes;
+  private final CloneDetector clones = new CloneDetector();
   private final RemoteClusterPathSelector clusters = new RemoteClusterPathSelector();
   private final RemoteClusterProbers clusterProbers;
   private SortedMap<String, RemoteClusterPath> clusterPaths = new TreeMap<>();
@@ -328,6 +335,7 @@ public final class TunnelPathController implements AutoCloseable {
       traversal.apply(decision.natTraversal());
       decision.endpoints().ikeProbes().forEach(probes::sendIkeProbe);
       applyEndpoints(decision.endpoints());
+      reportClones(clones.step(current, observed, millis.getAsLong()));
       decision.abandoned().forEach(deps.flightRecorder()::note);
       deps.flightRecorder().observe(current, observed, paths);
       deps.core().accept(new NodeAgentInputEvent.PathsObserved(current, observed, paths));
@@ -434,7 +442,30 @@ public final class TunnelPathController implements AutoCloseable {
     var failures = endpoints.failures(millis.getAsLong());
     failures.values().forEach(all -> all.replaceAll(traversal::explain));
     deps.discovery().publish(failures);
-    deps.discovery().onTransportsUnavailable(endpoints.lacksTransport());
+    deps.problems()
+        .set(
+            "connector-transport",
+            endpoints.lacksTransport()
+                ? Problem.warning(
+                    "selvedge.node.connector.transport needs a TCP port, so the tunnels use UDP",
+                    "set the Fabric's spec.connectorTCPPort")
+                : null);
+  }
+
+  private void reportClones(SortedMap<String, List<IpAddress>> found) {
+    var lines = new ArrayList<String>();
+    found.forEach((node, addresses) -> {
+      var origins = addresses.stream().map(traversal::origin).sorted().toList();
+      lines.add("two hosts use the keys of " + node + ", at " + TextFormatting.join(" and ", origins));
+    });
+    deps.problems()
+        .set(
+            CloneDetector.CODE,
+            lines.isEmpty()
+                ? null
+                : Problem.error(lines.removeFirst(), CloneDetector.FIX)
+                    .aboutNode(found.firstKey())
+                    .withDetails(lines.toArray(String[]::new)));
   }
 
   /**

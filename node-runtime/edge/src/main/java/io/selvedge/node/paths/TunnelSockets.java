@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.io.DataInputStream;
 import io.selvedge.file.IoSupplier;
 import io.selvedge.file.SecretFile;
 import io.selvedge.plan.ConnectorEndpoint;
@@ -38,6 +41,7 @@ public record TunnelSockets(
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_HEADER_BYTES = 8_192;
   private static final int TLS_HANDSHAKE = 22;
+  private static final int TLS_HEADER_BYTES = 5;
 
   /**
    * Connects to an endpoint.
@@ -116,16 +120,26 @@ public record TunnelSockets(
     }
   }
 
-  /** Reads the start of an incoming connection, which may or may not use TLS. */
-  IkeTcpStream accept(Socket socket) throws IOException {
+  /** Reads the first record of an incoming TLS connection, or the first bytes of another one. */
+  static byte[] readStart(Socket socket) throws IOException {
     socket.setSoTimeout(TIMEOUT_MILLIS);
-    var first = socket.getInputStream().readNBytes(1);
-    if (first.length == 1 && first[0] == TLS_HANDSHAKE) {
+    var header = new byte[TLS_HEADER_BYTES];
+    var in = new DataInputStream(socket.getInputStream());
+    in.readFully(header);
+    int length = header[0] == TLS_HANDSHAKE ? ByteBuffer.wrap(header).getChar(3) : 0;
+    var start = Arrays.copyOf(header, header.length + length);
+    in.readFully(start, header.length, length);
+    return start;
+  }
+
+  /** Continues an incoming connection after {@link #readStart}. */
+  IkeTcpStream accept(Socket socket, byte[] start) throws IOException {
+    if (start[0] == TLS_HANDSHAKE) {
       var factory = certificate.get().getSocketFactory();
       return IkeTcpStream.accepted(
-          socket, factory.createSocket(socket, new ByteArrayInputStream(first), true), 0);
+          socket, factory.createSocket(socket, new ByteArrayInputStream(start), true), new byte[0]);
     }
-    return IkeTcpStream.accepted(socket, socket, first.length);
+    return IkeTcpStream.accepted(socket, socket, start);
   }
 
   private static final class AnyServer implements X509TrustManager {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
+import io.selvedge.paths.CloneDetector;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.PreRestart;
@@ -574,15 +575,14 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
               .log("rejected gossip message, {}: {}", cause, detail);
           onRejected.accept(from, cause + ": " + detail);
         }
-        case ReplicationEffect.DuplicateIdentity _ ->
+        case ReplicationEffect.DuplicateIdentity(var present) ->
             statusRegistry
                 .problems()
                 .set(
-                    "identity",
-                    Problem.error(
-                        "another host uses the keys of this node, so this node has stopped"
-                            + " publishing",
-                        "stop the other host, and restart this node agent"));
+                    CloneDetector.CODE,
+                    present
+                        ? Problem.error("another host uses the keys of this node", CloneDetector.FIX)
+                        : null);
       }
     }
   }

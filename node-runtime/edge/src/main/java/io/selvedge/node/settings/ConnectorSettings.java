@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
+import java.util.Map;
+import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.Config;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
 import java.net.InetSocketAddress;
@@ -20,6 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConnectorSettings(
     Set<Transport> transports, @Nullable InetSocketAddress proxy, Path credentials) {
+  /** Returns the default settings with a proxy, which may be empty. */
+  public static ConnectorSettings withProxy(String url) {
+    return of(
+        ConfigFactory.parseMap(Map.of("connector.proxy", url))
+            .withFallback(ConfigFactory.defaultReference().getConfig(NodeSettings.PREFIX)));
+  }
+
   static ConnectorSettings of(Config config) {
     var url = config.getString("connector.proxy");
     // The message omits the value, which could contain a password.

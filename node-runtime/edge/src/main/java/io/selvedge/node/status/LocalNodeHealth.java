@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
 import io.selvedge.paths.PathHealth;
@@ -59,7 +60,7 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
     var edgesFault = status.problems().get(EDGES_FAULT);
     var problems = new ArrayList<Problem>();
     for (var each : status.problems().all()) {
-      if (each.isError() && !each.code().equals(EDGES_FAULT)) {
+      if (each.isError() && !each.code().equals(EDGES_FAULT) && !isCloneOfPeer(each)) {
         problems.add(withCodePrefix(each));
       }
     }
@@ -120,6 +121,11 @@ public record LocalNodeHealth(PathHealth health, List<Problem> problems) {
     return isolated || (tunnels.isEmpty() && !plan.peers().isEmpty())
         ? starting("there are no probe results yet")
         : new LocalNodeHealth(PathHealth.HEALTHY, List.of());
+  }
+
+  /** Returns whether a problem is a connector's finding that another node has a clone. */
+  public static boolean isCloneOfPeer(Problem problem) {
+    return problem.code().equals(CloneDetector.CODE) && !problem.subject().isEmpty();
   }
 
   private static LocalNodeHealth starting(String message) {

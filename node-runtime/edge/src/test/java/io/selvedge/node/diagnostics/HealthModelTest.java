@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
+import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
+import io.selvedge.paths.CloneDetector;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.DOWN;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.HEALTHY;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.MISSING;
@@ -43,6 +45,38 @@ class HealthModelTest {
           .add("e1", "plant", Trait.EDGE, "c")
           .add("e2", "plant", Trait.EDGE, "c", "e1")
           .add("e3", "shop", Trait.EDGE, "c", "e1", "e2");
+
+  @Test
+  void blamesCloneForAllSymptomsOfItsNode() {
+    var clone = Problem.error("two hosts use the keys of e3").withCode(CloneDetector.CODE);
+    fabric.problem("c", PathHealth.HEALTHY, clone.aboutNode("e3")).tunnel("e3", "e1", TunnelState.DOWN);
+    fabric.problem("e3", PathHealth.DEGRADED, ISOLATED);
+
+    assertThat(onlyProblem().message()).isEqualTo(clone.message());
+    assertThat(onlyProblem().subject()).isEqualTo("nodes/e3");
+    assertThat(unhealthy()).containsExactly("e3 degraded");
+  }
+
+  @Test
+  void ignoresCloneThatAnEdgeClaims() {
+    var clone = Problem.error("two hosts use the keys of e3").withCode(CloneDetector.CODE);
+    fabric.problem("e1", PathHealth.HEALTHY, clone.aboutNode("e3"));
+
+    assertThat(fabric.health().problems()).isEmpty();
+  }
+
+  @Test
+  void warnsBeforeConnectorAddressChangeStrandsOfflineSite() {
+    fabric.switchOff("e3").recordOutage("e3", SINCE).declare(SINCE.minusSeconds(1), "192.0.2.1");
+    assertThat(onlyProblem().details()).anyMatch(each -> each.contains("would strand"));
+
+    fabric.declare(SINCE.minusSeconds(1), "hub.example");
+    assertThat(onlyProblem().details()).noneMatch(each -> each.contains("strand"));
+
+    fabric.declare(SINCE.plusSeconds(1), "192.0.2.1", "192.0.2.2");
+    assertThat(fabric.health().problems())
+        .anyMatch(each -> each.message().contains("have changed since e3 went offline"));
+  }
 
   @Test
   void findsNoProblemInHealthyFabric() {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.status.ActiveProblems;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
@@ -123,7 +124,7 @@ class ClusterTunnelsNetnsIT {
                       kind == RemoteClusterProbeKind.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER),
               UdpIkeProber::new,
               _ -> _ -> {},
-              ConnectorDiscovery.NONE,
+              ConnectorDiscovery.NONE, new ActiveProblems(),
               new PodTrafficIdleTracker(MonotonicClock::nowMillis),
               InstantSource.system()),
           MonotonicClock::nowMillis,

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.status.ActiveProblems;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
@@ -119,7 +120,7 @@ class NatPortChangeNetnsIT {
                       _ -> probers,
                       UdpIkeProber::new,
                       _ -> _ -> {},
-                      ConnectorDiscovery.NONE,
+                      ConnectorDiscovery.NONE, new ActiveProblems(),
                       new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                       InstantSource.system()),
                   MonotonicClock::nowMillis,

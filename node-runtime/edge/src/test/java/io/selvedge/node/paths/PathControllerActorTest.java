@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.status.ActiveProblems;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -95,7 +96,7 @@ class PathControllerActorTest {
                     _ -> (_, _, _) -> new FakeProber(),
                     _ -> new FakeIkeProber(),
                     _ -> _ -> {},
-                    ConnectorDiscovery.NONE,
+                    ConnectorDiscovery.NONE, new ActiveProblems(),
                     new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                     InstantSource.system()),
                 statusRegistry,
@@ -230,7 +231,7 @@ class PathControllerActorTest {
             _ -> (_, _, _) -> new FakeProber(),
             _ -> new FakeIkeProber(),
             _ -> _ -> {},
-            ConnectorDiscovery.NONE,
+            ConnectorDiscovery.NONE, new ActiveProblems(),
             activity,
             InstantSource.system());
     statusRegistry.publish(new NodeStatusRegistry.PeerPaths(new TreeMap<>(), false));

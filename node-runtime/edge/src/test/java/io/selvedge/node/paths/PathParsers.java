@@ -40,7 +40,7 @@ public final class PathParsers {
             return OutputStream.nullOutputStream();
           }
         }) {
-      var stream = IkeTcpStream.accepted(socket, socket, 0);
+      var stream = IkeTcpStream.accepted(socket, socket, new byte[0]);
       while (true) {
         stream.read();
       }

@@ -28,6 +28,7 @@ import java.util.TreeMap;
  * Builds the inputs of the health model. Nodes respond and are healthy until a test changes that.
  */
 public final class ObservedFabric {
+  private HealthModelInputs.ConnectorAddresses connectors = HealthModelInputs.ConnectorAddresses.UNKNOWN;
 
   private final SortedMap<String, HealthModelInputs.Node> nodes = new TreeMap<>();
   private final Map<String, Map<String, TunnelState>> tunnels = new HashMap<>();
@@ -171,7 +172,13 @@ public final class ObservedFabric {
         versions,
         List.of(),
         rejections,
-        rollout);
+        rollout,
+        connectors);
+  }
+
+  public ObservedFabric declare(Instant since, String... addresses) {
+    connectors = new HealthModelInputs.ConnectorAddresses(List.of(addresses), since);
+    return this;
   }
 
   public FabricHealth health() {
