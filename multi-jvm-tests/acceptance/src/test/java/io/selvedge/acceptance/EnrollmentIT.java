@@ -214,7 +214,7 @@ class EnrollmentIT {
     awaitStatus("edge1", "\"transport\":\"proxy\"");
     awaitStatus("edge1", "\"health\":\"healthy\"");
 
-    selvedge("support-bundle --config edge1.conf --output bundle.zip");
+    selvedge("support-bundle --config edge1.conf --to bundle.zip");
     var written = new StringBuilder(Files.readString(directory.resolve("edge1.log")));
     try (var bundle = new ZipInputStream(Files.newInputStream(directory.resolve("bundle.zip")))) {
       while (bundle.getNextEntry() != null) {

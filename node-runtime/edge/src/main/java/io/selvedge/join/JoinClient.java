@@ -2,13 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
 import java.util.Optional;
-import io.selvedge.file.SecretFile;
 import io.selvedge.node.settings.ConnectorSettings;
 import java.net.ProxySelector;
-import java.net.PasswordAuthentication;
-import java.net.Authenticator;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -51,9 +48,6 @@ public final class JoinClient implements AutoCloseable {
    */
   public static final String CA_HEADER = "Selvedge-Ca";
 
-  /** The ALPN name (RFC 7301) by which a connector's TCP port distinguishes a join from a tunnel. */
-  public static final String PROTOCOL = "selvedge-join";
-
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
 
   /**
@@ -69,25 +63,26 @@ public final class JoinClient implements AutoCloseable {
 
   private static final int MAX_SLOW_ATTEMPTS = 6;
   private static final int OK = 200;
+  private static final int PROXY_AUTHENTICATION_REQUIRED = 407;
 
   /** The HTTP status with which the server reports a temporary failure. */
   private static final int UNAVAILABLE = 503;
+
+  private static volatile @Nullable String proxyAuthorization;
 
   private final NodeInvitation invitation;
   private final HttpClient client;
 
   JoinClient(NodeInvitation invitation) {
     this.invitation = invitation;
-    var tls = new SSLParameters(null, new String[] {"TLSv1.3"});
-    tls.setApplicationProtocols(new String[] {"http/1.1", PROTOCOL});
-    var builder =
+    this.client =
         HttpClient.newBuilder()
             .sslContext(PinnedKeyTrustManager.context(invitation.serverFingerprint()))
-            .sslParameters(tls)
+            .sslParameters(new SSLParameters(null, new String[] {"TLSv1.3"}))
             .connectTimeout(CONNECT_TIMEOUT)
-            .version(HttpClient.Version.HTTP_1_1);
-    Optional.ofNullable(Authenticator.getDefault()).ifPresent(builder::authenticator);
-    this.client = builder.build();
+            // Only this version sends ALPN, by which a connector's TCP port recognizes a join.
+            .version(HttpClient.Version.HTTP_2)
+.build();
   }
 
   /** Makes all clients of this process use the HTTP proxy of the settings, if they have one. */
@@ -98,15 +93,7 @@ public final class JoinClient implements AutoCloseable {
     }
     System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
     ProxySelector.setDefault(ProxySelector.of(proxy));
-    var file = settings.credentials();
-    var login = Files.exists(file) ? SecretFile.text(file).split(":", 2) : new String[] {""};
-    Authenticator.setDefault(
-        new Authenticator() {
-          @Override
-          protected PasswordAuthentication getPasswordAuthentication() {
-            return new PasswordAuthentication(login[0], login[login.length - 1].toCharArray());
-          }
-        });
+    proxyAuthorization = settings.authorization();
   }
 
   /**
@@ -150,6 +137,8 @@ public final class JoinClient implements AutoCloseable {
   private static String body(HttpResponse<String> response) throws IOException {
     return switch (response.statusCode()) {
       case OK -> response.body();
+      case PROXY_AUTHENTICATION_REQUIRED ->
+          throw new IOException("the proxy rejects the credentials; see 'selvedge join --help'");
       case UNAVAILABLE -> throw new IOException(response.body().strip());
       default -> throw new JoinRejectedException(response.body().strip());
     };
@@ -183,11 +172,11 @@ public final class JoinClient implements AutoCloseable {
         HttpRequest.newBuilder(URI.create("https://" + address + path))
             .timeout(RESPONSE_TIMEOUT)
             .header(CA_HEADER, invitation.ca().hex())
-            .POST(BodyPublishers.ofString(request))
-            .build();
+            .POST(BodyPublishers.ofString(request));
+    Optional.ofNullable(proxyAuthorization).ifPresent(each -> httpRequest.header("Proxy-Authorization", each));
     try {
       return client.send(
-          httpRequest, BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
+          httpRequest.build(), BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the join was interrupted: run the command again to resume");
@@ -201,8 +190,6 @@ public final class JoinClient implements AutoCloseable {
       innermost = innermost.getCause();
     }
     var message = innermost.getMessage();
-    return message == null
-        ? "no response"
-        : message.replaceFirst("too many authentication attempts.*", "the proxy rejects the credentials");
+    return message == null ? "no response" : message;
   }
 }

@@ -156,8 +156,7 @@ record NodeWiring(
     var context = new AtomicReference<ReloadingTlsContext>();
     var sockets =
         new TunnelSockets(
-            connector.proxy(),
-            connector.credentials(),
+            connector,
             () -> {
               if (context.get() == null) { // Only a connector needs it, and only for TLS clients.
                 context.set(new ReloadingTlsContext(TlsStores.in(settings.enrollment())));

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.join.JoinClient;
 import io.selvedge.socket.TcpRelay;
 import java.nio.charset.StandardCharsets;
 import io.selvedge.model.Cidr;
@@ -34,6 +33,9 @@ import org.slf4j.LoggerFactory;
  */
 final class TcpEncapServer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
+
+  /** The protocol (RFC 7301) that the ClientHello of a join offers. A tunnel offers none. */
+  private static final String HTTP_ALPN = "http/1.1";
 
   private static final int MAX_UNAUTHENTICATED = 1_024;
 
@@ -117,7 +119,7 @@ final class TcpEncapServer implements Closeable {
   private void serve(Socket socket) {
     try (socket) {
       var start = TunnelSockets.readStart(socket);
-      if (new String(start, StandardCharsets.ISO_8859_1).contains(JoinClient.PROTOCOL)) {
+      if (new String(start, StandardCharsets.ISO_8859_1).contains(HTTP_ALPN)) {
         forwardJoin(socket, start);
       } else {
         forwardTunnel(socket, start);

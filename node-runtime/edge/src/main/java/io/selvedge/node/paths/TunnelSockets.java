@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.settings.ConnectorSettings;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.io.DataInputStream;
@@ -32,12 +33,10 @@ import org.jspecify.annotations.Nullable;
  * Opens the connections of forwarded tunnels. TLS only lets a tunnel pass firewalls, and is not
  * authenticated: IKE authenticates both ends, and ESP encrypts all packets (RFC 9329, appendix A).
  *
- * @param proxy the unresolved address of the HTTP proxy, or null
- * @param credentials the optional file with {@code USER:PASSWORD} for the proxy
  * @param certificate supplies the certificate that a connector presents
  */
 public record TunnelSockets(
-    @Nullable InetSocketAddress proxy, Path credentials, IoSupplier<SSLContext> certificate) {
+    ConnectorSettings settings, IoSupplier<SSLContext> certificate) {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_HEADER_BYTES = 8_192;
   private static final int TLS_HANDSHAKE = 22;
@@ -49,7 +48,7 @@ public record TunnelSockets(
    * @param serverName the name to announce in TLS, for firewalls that allow by name; may be empty
    */
   DatagramConnection connect(ConnectorEndpoint to, String serverName) throws IOException {
-    var via = to.transport() == Transport.PROXY ? proxy : null;
+    var via = to.transport() == Transport.PROXY ? settings.proxy() : null;
     var address =
         via == null
             ? new InetSocketAddress(to.host(), to.port())
@@ -78,10 +77,9 @@ public record TunnelSockets(
   private void requestTunnel(Socket socket, ConnectorEndpoint to) throws IOException {
     var target = (to.host().contains(":") ? "[" + to.host() + "]" : to.host()) + ":" + to.port();
     var request = "CONNECT " + target + " HTTP/1.1\r\nHost: " + target + "\r\n";
-    if (Files.exists(credentials)) {
-      var secret = SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8);
-      request +=
-          "Proxy-Authorization: Basic " + Base64.getEncoder().encodeToString(secret) + "\r\n";
+    var authorization = settings.authorization();
+    if (authorization != null) {
+      request += "Proxy-Authorization: " + authorization + "\r\n";
     }
     socket.getOutputStream().write((request + "\r\n").getBytes(StandardCharsets.US_ASCII));
     var header = new StringBuilder();
@@ -98,7 +96,7 @@ public record TunnelSockets(
       throw new IOException(
           "the proxy responded with status "
               + status
-              + (status.equals("407") ? "; write USER:PASSWORD to " + credentials : ""));
+              + (status.equals("407") ? "; write USER:PASSWORD to " + settings.credentials() : ""));
     }
   }
 

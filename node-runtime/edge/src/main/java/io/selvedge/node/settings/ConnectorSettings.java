@@ -2,6 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
+import java.nio.file.Files;
+import io.selvedge.file.SecretFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
 import java.util.Map;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.Config;
@@ -22,6 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConnectorSettings(
     Set<Transport> transports, @Nullable InetSocketAddress proxy, Path credentials) {
+  /** Reads the value of the header {@code Proxy-Authorization}, or null without credentials. */
+  public @Nullable String authorization() throws IOException {
+    return Files.exists(credentials)
+        ? "Basic " + Base64.getEncoder().encodeToString(SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8))
+        : null;
+  }
+
   /** Returns the default settings with a proxy, which may be empty. */
   public static ConnectorSettings withProxy(String url) {
     return of(

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import java.util.Set;
+import io.selvedge.node.settings.ConnectorSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -137,11 +139,11 @@ class StunAndTcpEncapTest {
   }
 
   private TunnelSockets sockets(@Nullable ServerSocket proxy) {
-    return new TunnelSockets(
+    return new TunnelSockets(new ConnectorSettings(Set.of(),
         proxy == null
             ? null
             : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
-        directory.resolve("credentials"),
+        directory.resolve("credentials")),
         () -> {
           var random = new SecureRandom();
           var keys = IkeKeys.generate(random);
