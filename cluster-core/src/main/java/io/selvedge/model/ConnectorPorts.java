@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-import java.util.Objects;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -23,7 +23,8 @@ public record ConnectorPorts(
   public static final ConnectorPorts DEFAULT = new ConnectorPorts(0, 0, false);
 
   public ConnectorPorts {
-    hosts = ImmutableCopies.sortedMap(Objects.requireNonNullElseGet(hosts, TreeMap::new), List::copyOf);
+    hosts =
+        ImmutableCopies.sortedMap(Objects.requireNonNullElseGet(hosts, TreeMap::new), List::copyOf);
   }
 
   public ConnectorPorts(int udp, int tcp, boolean workers) {

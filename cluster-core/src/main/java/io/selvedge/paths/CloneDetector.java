@@ -2,15 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import java.util.SortedMap;
-import io.selvedge.plan.PeerTunnelPlan;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
 import io.selvedge.model.IpAddress;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.HashMap;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Detects, on a connector, two hosts that use the keys of one node. Each takes the traffic with a
  * new IKE SA, while the other keeps sending through its older one. A single host that moves to

@@ -70,8 +70,8 @@ public final class IncrementalPlanner {
       next = next.withAllTunnels(all -> local.uplinks().applyTo(all, underlay));
       next = ConnectorFailoverRouteRewriter.of(next, view, local.reachable());
       next = RemoteClusterRouteRewriter.of(next, view, local.reachable());
-      next = underlay.withEdgeRoutes(
-          underlay.withOverlapExceptions(next, view), local.unresponsive());
+      next =
+          underlay.withEdgeRoutes(underlay.withOverlapExceptions(next, view), local.unresponsive());
       if (result == null || !next.equals(result)) {
         result = next;
       }

@@ -56,9 +56,7 @@ public record PeerTunnelPlan(
   /** Returns the tunnel that tests another endpoint of a connector, or null. */
   public @Nullable PeerTunnelPlan trial() {
     var endpoints = alternates.endpoints();
-    return endpoints != null
-        ? endpoints.trial()
-        : null;
+    return endpoints != null ? endpoints.trial() : null;
   }
 
   public TunnelFallbackOptions.Relayed relayed() {

@@ -2,24 +2,28 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-import java.util.Objects;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import java.util.TreeSet;
-import io.selvedge.plan.NodeNetworkPlan;
-import io.selvedge.model.IpAddress;
-import java.util.Map;
-import java.time.Duration;
-import io.selvedge.plan.Fabrics;
-import io.selvedge.plan.Fabrics.NodeShape;
-import io.selvedge.plan.Fabrics.Attachment;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import io.selvedge.model.IpAddress;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.Fabrics.Attachment;
+import io.selvedge.plan.Fabrics.NodeShape;
+import io.selvedge.plan.NodeNetworkPlan;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
 class CloneDetectorTest {
   private static final IpAddress HOME = IpAddress.parse("198.51.100.1");
   private static final IpAddress OFFICE = IpAddress.parse("198.51.100.2");
 
   private final NodeNetworkPlan plan =
-      Fabrics.plan(0, Fabrics.view(Fabrics.of(List.of(new NodeShape(1, "home", Attachment.NATED)), Map.of())));
+      Fabrics.plan(
+          0,
+          Fabrics.view(Fabrics.of(List.of(new NodeShape(1, "home", Attachment.NATED)), Map.of())));
   private final CloneDetector detector = new CloneDetector();
   private long now;
 
@@ -47,15 +51,26 @@ class CloneDetectorTest {
 
   private Map<String, List<IpAddress>> step(IkeSa... sas) {
     now += 5_000;
-    return detector.step(plan, new IkeSaAndRouteSnapshot(List.of(sas), List.of(), new TreeSet<>()), now);
+    return detector.step(
+        plan, new IkeSaAndRouteSnapshot(List.of(sas), List.of(), new TreeSet<>()), now);
   }
 
   private IkeSa sa(int id, long packetsIn) {
     var connection = Objects.requireNonNull(plan.peers().values().iterator().next().connection());
     var child =
-        new IkeSa.ChildSa(id, connection.localSelectors(), connection.remoteSelectors(), "", "", packetsIn, 0);
+        new IkeSa.ChildSa(
+            id, connection.localSelectors(), connection.remoteSelectors(), "", "", packetsIn, 0);
     return new IkeSa(
-        id, connection.name(), "node1", IkeSa.State.ESTABLISHED, false, HOME, id % 2 == 0 ? HOME : OFFICE, 4500,
-        Duration.ZERO, false, List.of(child));
+        id,
+        connection.name(),
+        "node1",
+        IkeSa.State.ESTABLISHED,
+        false,
+        HOME,
+        id % 2 == 0 ? HOME : OFFICE,
+        4500,
+        Duration.ZERO,
+        false,
+        List.of(child));
   }
 }

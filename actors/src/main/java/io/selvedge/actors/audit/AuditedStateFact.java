@@ -33,7 +33,10 @@ public sealed interface AuditedStateFact {
    * @param connectorAddresses the host names of each connector, or else its public addresses
    */
   record DeclaredFabricSettings(
-      String cluster, List<String> clusterCidrs, List<String> serviceCidrs, List<String> connectors,
+      String cluster,
+      List<String> clusterCidrs,
+      List<String> serviceCidrs,
+      List<String> connectors,
       List<String> connectorAddresses)
       implements AuditedStateFact {}
 

@@ -65,7 +65,11 @@ final class FabricAuditEventMapper {
         TextFormatting.of(fabric.serviceCidrs()),
         List.copyOf(fabric.connectors().keySet()),
         fabric.connectors().entrySet().stream()
-            .map(each -> fabric.ports().hosts().getOrDefault(each.getKey(), TextFormatting.of(each.getValue())))
+            .map(each ->
+                fabric
+                    .ports()
+                    .hosts()
+                    .getOrDefault(each.getKey(), TextFormatting.of(each.getValue())))
             .flatMap(List::stream)
             .toList());
   }

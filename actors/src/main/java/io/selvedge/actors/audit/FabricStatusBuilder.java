@@ -108,9 +108,9 @@ final class FabricStatusBuilder {
         node.since = dated.since();
       }
       case AuditedStateFact.DeclaredFabricSettings value -> {
- fabric = value;
- fabricSince = dated.since();
- }
+        fabric = value;
+        fabricSince = dated.since();
+      }
       case AuditedStateFact.Offline value ->
           outages.put(
               value.node(), new NodeHealthPeriod("offline", null, dated.since(), dated.until()));

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-import java.time.Instant;
 import static io.selvedge.actors.audit.AuditEventFactory.minute;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
@@ -17,6 +16,7 @@ import io.selvedge.model.HybridTimestamp;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Report;
 import io.selvedge.model.Report.TunnelStage;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -168,7 +168,9 @@ abstract class AuditTrailContract {
   void returnsStatusAtRequestedTime() throws Exception {
     record(factory.sampleHour());
     assertThat(trail().statusAt(minute(-1)))
-        .isEqualTo(new FabricStatus(minute(-1), null, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()));
+        .isEqualTo(
+            new FabricStatus(
+                minute(-1), null, Instant.EPOCH, List.of(), List.of(), List.of(), List.of()));
     var early = trail().statusAt(minute(5.5));
     assertThat(early.nodes()).extracting(FabricStatus.Node::name).containsExactly("edge1", "edge2");
     assertThat(early.communities().getFirst().members()).containsExactly("edge1", "edge2");

@@ -114,8 +114,7 @@ public final class ConnectorEndpointSelector {
                 sa -> actions.add(SaReconciler.terminate(peer.daemon(), sa, "no endpoint works")));
       }
       var trial = peer.trial();
-      if (trial != null
-          && !PeerIkeSas.with(trial, observed).planned().isEmpty()) {
+      if (trial != null && !PeerIkeSas.with(trial, observed).planned().isEmpty()) {
         trialAddress = trial.address();
         machine.onTrialEstablished();
       }

@@ -336,7 +336,9 @@ final class ConnectorEndpointStateMachine {
             .findFirst();
     // Some firewalls drop IKE probes over UDP, but pass tunnels.
     var unanswered =
-        others.stream().filter(each -> !each.transport().isStream() && !responds(each, now)).toList();
+        others.stream()
+            .filter(each -> !each.transport().isStream() && !responds(each, now))
+            .toList();
     if (next.isEmpty()
         && !unanswered.isEmpty()
         && now - Math.max(trialAt, changedAt + BURST_MILLIS)

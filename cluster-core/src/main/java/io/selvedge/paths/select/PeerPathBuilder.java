@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths.select;
 
-import java.util.Optional;
 import io.selvedge.paths.IkeSa;
 import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.IkeSaQueries;
@@ -13,6 +12,7 @@ import io.selvedge.paths.PeerPath.State;
 import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.PeerTunnelPlan;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 

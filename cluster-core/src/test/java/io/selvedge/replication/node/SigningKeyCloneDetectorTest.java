@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.RecordVersion;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Action;
-import io.selvedge.replication.node.SigningKeyCloneDetector.Republish;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Report;
+import io.selvedge.replication.node.SigningKeyCloneDetector.Republish;
 import io.selvedge.replication.node.SigningKeyCloneDetector.Wait;
 import java.util.ArrayList;
 import java.util.List;

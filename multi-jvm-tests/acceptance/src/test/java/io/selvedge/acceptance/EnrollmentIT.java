@@ -2,16 +2,15 @@
 // Copyright the Selvedge authors
 package io.selvedge.acceptance;
 
-import io.selvedge.lab.Netns;
-import io.selvedge.disk.AtomicFile;
-import io.selvedge.model.ImmutableCopies;
-import java.util.zip.ZipInputStream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.cli.support.ExitCode;
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.enrollment.AuthorityDirectory;
 import io.selvedge.join.NodeInvitation;
+import io.selvedge.lab.Netns;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.socket.LineProtocolClient;
 import java.io.IOException;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -187,21 +187,30 @@ class EnrollmentIT {
     selvedge("enroll node cloud1 --authority authority --manifests intent --to enrolled");
     start(1, "cloud1", authoritySettings());
     new Netns(netns(SWITCH))
-        .nft("table bridge site { chain forward { type filter hook forward priority 0;"
+        .nft(
+            "table bridge site { chain forward { type filter hook forward priority 0;"
                 + " iifname port2 oifname port1 drop; iifname port1 oifname port2 drop; }; }");
     startSquid(3, "shop", "correct-horse");
     awaitStatus("cloud1", "\"health\":\"healthy\"");
 
     var credentials = directory.resolve("credentials");
     var invitation = invitations(invite("edge1"), 1).getFirst();
-    var environment = "JAVA_TOOL_OPTIONS=-Dselvedge.node.connector.proxy-credentials=" + credentials;
+    var environment =
+        "JAVA_TOOL_OPTIONS=-Dselvedge.node.connector.proxy-credentials=" + credentials;
     var host = ImmutableCopies.concat(enterHost(2), List.of("env", environment));
     var folder = directory.resolve("enrolled/edge1").toString();
     for (var password : List.of("mistyped", "correct-horse")) {
       AtomicFile.writeSecret(credentials, "shop:" + password + "\n");
       var join =
           ForkedSelvedge.start(
-              host, directory.resolve("joined.out"), "join", invitation, "--folder", folder, "--proxy", PROXY);
+              host,
+              directory.resolve("joined.out"),
+              "join",
+              invitation,
+              "--folder",
+              folder,
+              "--proxy",
+              PROXY);
       boolean isWrong = password.equals("mistyped");
       assertThat(join.process().waitFor() != 0).as(join.readOutput()).isEqualTo(isWrong);
       assertThat(join.readOutput())
@@ -210,7 +219,10 @@ class EnrollmentIT {
     }
     assertThat(directory.resolve("enrolled/node.conf")).content().contains(PROXY);
 
-    start(2, "edge1", "connector { proxy = \"%s\", proxy-credentials = \"%s\" }".formatted(PROXY, credentials));
+    start(
+        2,
+        "edge1",
+        "connector { proxy = \"%s\", proxy-credentials = \"%s\" }".formatted(PROXY, credentials));
     awaitStatus("edge1", "\"transport\":\"proxy\"");
     awaitStatus("edge1", "\"health\":\"healthy\"");
 
@@ -245,7 +257,15 @@ class EnrollmentIT {
         """;
     var file = Files.writeString(directory.resolve("squid.conf"), config.formatted(user, password));
     new Netns(netns(host))
-        .start(directory.resolve("squid.log"), "squid", "-N", "-d1", "-n", PREFIX, "-f", file.toString());
+        .start(
+            directory.resolve("squid.log"),
+            "squid",
+            "-N",
+            "-d1",
+            "-n",
+            PREFIX,
+            "-f",
+            file.toString());
   }
 
   private void awaitStatus(String node, String text) {

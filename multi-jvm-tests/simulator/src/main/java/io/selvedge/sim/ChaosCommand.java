@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import java.util.stream.Stream;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.sim.scenario.ClusterSetScenarioGenerator;
 import io.selvedge.sim.scenario.NetworkPolicyGenerator;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -134,7 +134,8 @@ public final class ChaosCommand implements Callable<Integer> {
     if (Stream.of(clusterSet, networkPolicy, restrictedNetworks).filter(on -> on).count() > 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--cluster-set, --network-policy and --restricted-networks cannot be combined; use one of them");
+          "--cluster-set, --network-policy and --restricted-networks cannot be combined; use one of"
+              + " them");
     }
     if (restrictedNetworks) {
       return ScenarioGenerator::restrictedNetworks;

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim;
 
-import io.selvedge.sim.check.ConnectorAccessInvariant;
 import io.selvedge.node.core.NodeAgentStateMachine;
 import io.selvedge.sim.check.ClusterSetLivenessChecks;
+import io.selvedge.sim.check.ConnectorAccessInvariant;
 import io.selvedge.sim.check.SafetyInvariants;
 import io.selvedge.sim.check.SimulatedDnsChecks;
 import io.selvedge.sim.check.SimulatedPolicyChecks;

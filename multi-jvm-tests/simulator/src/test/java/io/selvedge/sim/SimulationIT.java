@@ -72,7 +72,11 @@ class SimulationIT {
   void connectsEdgesThroughRestrictedNetworks() throws IOException {
     assertNoViolation(
         new MultiSeedSimulation(
-                ScenarioGenerator::restrictedNetworks, 1, FIXED_SEED_COUNT / 2, SimulationIT::print, () -> false)
+                ScenarioGenerator::restrictedNetworks,
+                1,
+                FIXED_SEED_COUNT / 2,
+                SimulationIT::print,
+                () -> false)
             .run());
   }
 

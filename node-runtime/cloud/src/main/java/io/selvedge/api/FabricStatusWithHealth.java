@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.api;
 
-import io.selvedge.node.status.LocalNodeHealth;
-import io.selvedge.node.status.RolloutReport;
 import io.selvedge.actors.audit.FabricStatus;
 import io.selvedge.actors.audit.FabricStatus.NodeHealthPeriod;
 import io.selvedge.actors.audit.TunnelHealth;
@@ -18,6 +16,8 @@ import io.selvedge.node.diagnostics.HealthModelInputs;
 import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.diagnostics.NodeObservation;
 import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
+import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.node.status.RolloutReport;
 import io.selvedge.paths.PathHealth;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -121,9 +121,16 @@ public final class FabricStatusWithHealth {
                 tunnels.getOrDefault(name, Map.of())));
       }
     }
-    var addresses = status.fabric() == null ? List.<String>of() : status.fabric().connectorAddresses();
+    var addresses =
+        status.fabric() == null ? List.<String>of() : status.fabric().connectorAddresses();
     return new HealthModelInputs(
-        nodes, observations, outages, versions, List.of(), List.of(), RolloutReport.NONE,
+        nodes,
+        observations,
+        outages,
+        versions,
+        List.of(),
+        List.of(),
+        RolloutReport.NONE,
         new HealthModelInputs.ConnectorAddresses(addresses, status.fabricSince()));
   }
 

@@ -2,9 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
-import io.selvedge.join.ClusterSetToken;
-import java.util.stream.Stream;
 import io.selvedge.authority.files.AuthorityFiles;
+import io.selvedge.join.ClusterSetToken;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitation;
 import io.selvedge.model.Bytes;
@@ -22,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Creates invitations for nodes that the manifests declare.

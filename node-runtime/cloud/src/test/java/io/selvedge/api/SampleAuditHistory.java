@@ -189,7 +189,11 @@ public final class SampleAuditHistory {
   private static AuditEvent fabric() {
     var fact =
         new AuditedStateFact.DeclaredFabricSettings(
-            "beijing", List.of("10.244.0.0/16"), List.of("10.96.0.0/16"), List.of("cloud1"), List.of("203.0.113.2"));
+            "beijing",
+            List.of("10.244.0.0/16"),
+            List.of("10.96.0.0/16"),
+            List.of("cloud1"),
+            List.of("203.0.113.2"));
     return named(EntityKind.FABRIC, "beijing", fact);
   }
 

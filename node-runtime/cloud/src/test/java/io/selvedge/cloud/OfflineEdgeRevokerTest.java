@@ -124,7 +124,8 @@ class OfflineEdgeRevokerTest {
     since.clear();
     since.putAll(
         RecordedOutagesView.offlineSince(
-            new FabricStatus(Instant.EPOCH, null, Instant.EPOCH, nodes, List.of(), List.of(), List.of())));
+            new FabricStatus(
+                Instant.EPOCH, null, Instant.EPOCH, nodes, List.of(), List.of(), List.of())));
 
     run(120);
     assertThat(warning()).contains("node1 in 1 h");

@@ -2,13 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.join;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import io.selvedge.node.settings.ConnectorSettings;
-import java.net.ProxySelector;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,8 +16,10 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTPS client that sends join requests to the inviting cloud node. It tries the addresses in
@@ -82,7 +82,7 @@ public final class JoinClient implements AutoCloseable {
             .connectTimeout(CONNECT_TIMEOUT)
             // Only this version sends ALPN, by which a connector's TCP port recognizes a join.
             .version(HttpClient.Version.HTTP_2)
-.build();
+            .build();
   }
 
   /** Makes all clients of this process use the HTTP proxy of the settings, if they have one. */
@@ -173,10 +173,12 @@ public final class JoinClient implements AutoCloseable {
             .timeout(RESPONSE_TIMEOUT)
             .header(CA_HEADER, invitation.ca().hex())
             .POST(BodyPublishers.ofString(request));
-    Optional.ofNullable(proxyAuthorization).ifPresent(each -> httpRequest.header("Proxy-Authorization", each));
+    Optional.ofNullable(proxyAuthorization)
+        .ifPresent(each -> httpRequest.header("Proxy-Authorization", each));
     try {
       return client.send(
-          httpRequest.build(), BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
+          httpRequest.build(),
+          BodyHandlers.limiting(BodyHandlers.ofString(), JoinResponse.SIZE_MAX));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("the join was interrupted: run the command again to resume");

@@ -2,15 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.ike.OverlayPacket;
-import java.util.TreeMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Set;
 import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.world.InvariantViolation;
+import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimulatedFabric;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
 /** Checks that an edge is connected within two minutes if any way to a connector passes packets. */
 public final class ConnectorAccessInvariant {
   public static final String NAME = "an edge finds a way to a connector";

@@ -2,8 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
-import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.model.Cidr;
+import io.selvedge.plan.ConnectorEndpoints;
 import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.sim.ike.IkePacket.AuthReply;
 import io.selvedge.sim.ike.IkePacket.AuthRequest;

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.ike;
 
-import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IkeKey;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
+import io.selvedge.sim.net.SimUnderlay;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 

@@ -3,18 +3,19 @@
 package io.selvedge.sim.net;
 
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.ConnectorEndpoint;
-import java.util.Set;
-import java.util.function.Supplier;
-import java.util.TreeSet;
-import java.util.ArrayList;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import io.selvedge.paths.IkeEndpoint;
-import java.util.List;
-import java.util.HashMap;
-import io.selvedge.plan.IpsecResource.Connection;
+import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import io.selvedge.plan.IpsecResource.Connection;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The ways from the edges to the connectors, and the sites' firewalls that block them. Each
  * connector has a second address and a host name. Datagrams to these, to port 500 or through a
@@ -94,7 +95,11 @@ public final class SimConnectorAccess {
 
   /** Returns where a datagram arrives, given a function for the route of ordinary UDP. */
   SimUnderlay.@Nullable Route route(
-      int node, int port, UdpEndpoint to, boolean isEsp, Supplier<SimUnderlay.@Nullable Route> plain) {
+      int node,
+      int port,
+      UdpEndpoint to,
+      boolean isEsp,
+      Supplier<SimUnderlay.@Nullable Route> plain) {
     if (connectors.isEmpty()) {
       return plain.get();
     }

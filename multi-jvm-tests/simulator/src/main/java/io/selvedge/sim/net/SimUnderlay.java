@@ -218,7 +218,9 @@ public final class SimUnderlay {
 
   /** Sends a datagram from the node's current underlay address, subject to NAT and link faults. */
   public void send(int node, int port, UdpEndpoint to, int bytes, Object payload) {
-    var route = access.route(node, port, to, payload instanceof EspPayload, () -> route(node, port, to, true));
+    var route =
+        access.route(
+            node, port, to, payload instanceof EspPayload, () -> route(node, port, to, true));
     if (route == null) {
       return;
     }
@@ -261,8 +263,8 @@ public final class SimUnderlay {
   }
 
   /**
-   * Returns where an ESP packet would arrive now if no random fault affected it, or null if it has no
-   * route or the link is cut.
+   * Returns where an ESP packet would arrive now if no random fault affected it, or null if it has
+   * no route or the link is cut.
    *
    * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
    */

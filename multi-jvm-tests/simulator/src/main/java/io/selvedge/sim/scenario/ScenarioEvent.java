@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
+import io.selvedge.sim.link.LinkProfile;
 import io.selvedge.sim.net.SimConnectorAccess;
 import java.util.Set;
-import io.selvedge.sim.link.LinkProfile;
 
 /**
  * A fault or change that a scenario injects into the simulation at a virtual time in milliseconds.
@@ -19,7 +19,13 @@ public sealed interface ScenarioEvent {
       case NodeEvent event -> event.node() == node;
       case LinkCut cut -> cut.from() == node || cut.to() == node;
       case LinkRestored restored -> restored.from() == node || restored.to() == node;
-      case NatReset _, SiteShaped _, SiteRestricted _, FabricCidrsChanged _, JournalFailed _, PolicyEvent _ -> false;
+      case NatReset _,
+          SiteShaped _,
+          SiteRestricted _,
+          FabricCidrsChanged _,
+          JournalFailed _,
+          PolicyEvent _ ->
+          false;
     };
   }
 

@@ -2,13 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
-import java.util.EnumSet;
-import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.net.LinkFaults;
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.scenario.ScenarioEvent.DriverKind;
 import io.selvedge.sim.scenario.ScenarioEvent.FaultKind;
 import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.SplittableRandom;
@@ -63,7 +63,8 @@ public final class ScenarioGenerator {
     sites.add(new ScenarioSiteSpec(0, false));
     members.add(new ScenarioNode(0, true, 0));
     for (int site = 1; site <= 2; site++) {
-      sites.add(new ScenarioSiteSpec(coinFlip() ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
+      sites.add(
+          new ScenarioSiteSpec(coinFlip() ? 20_000 + random.nextInt(160_000) : 0, coinFlip()));
       members.add(new ScenarioNode(site, false, random.nextLong(3_000)));
       for (long at = 0; at < faultMillis; at += random.nextLong(coinFlip() ? 500_000 : 150_000)) {
         int eighths = 1 + random.nextInt(7);

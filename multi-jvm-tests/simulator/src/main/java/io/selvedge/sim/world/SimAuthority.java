@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.authority.InMemoryAuthority;
 import io.selvedge.actors.behavior.InMemoryEntityClient;
@@ -23,6 +22,7 @@ import io.selvedge.model.NodeRole;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.RecordSlotKey;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.scenario.SimulationScenario;
 import java.time.Duration;

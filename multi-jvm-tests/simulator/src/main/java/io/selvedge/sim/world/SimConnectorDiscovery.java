@@ -2,16 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.plan.ConnectorEndpoint;
-import java.util.stream.IntStream;
+import io.selvedge.node.paths.ConnectorDiscovery;
 import io.selvedge.plan.ConnectorChoice;
-import java.util.function.Consumer;
+import io.selvedge.plan.ConnectorEndpoint;
+import io.selvedge.sim.net.SimConnectorAccess;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.List;
-import io.selvedge.node.paths.ConnectorDiscovery;
-import io.selvedge.sim.net.SimConnectorAccess;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
 /** Resolves each connector's name to its second address, and stores endpoints across reboots. */
 final class SimConnectorDiscovery implements ConnectorDiscovery {
   private final SimNode node;
@@ -43,7 +44,8 @@ final class SimConnectorDiscovery implements ConnectorDiscovery {
     var addresses =
         IntStream.range(0, node.world().nodes().size())
             .filter(each -> hosts.contains(SimConnectorAccess.hostName(each)))
-            .mapToObj(each -> new ConnectorChoice.Address(SimConnectorAccess.secondAddress(each), 0))
+            .mapToObj(
+                each -> new ConnectorChoice.Address(SimConnectorAccess.secondAddress(each), 0))
             .toList();
     node.later(50, () -> found.accept(addresses));
   }

@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.node.paths.IkeProber;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.sim.ike.IkePacket;
+import io.selvedge.sim.net.SimConnectorAccess;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.util.function.Consumer;
 

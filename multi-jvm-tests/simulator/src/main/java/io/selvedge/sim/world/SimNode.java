@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-import java.util.Map;
 import io.selvedge.disk.InMemoryFileStorage;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.Cidr;
@@ -23,6 +22,7 @@ import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

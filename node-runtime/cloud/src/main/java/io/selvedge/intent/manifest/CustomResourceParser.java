@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-import java.util.TreeMap;
 import io.selvedge.intent.DeclaredManifestObject;
 import io.selvedge.intent.DeclaredManifestObject.Connector;
 import io.selvedge.intent.ManifestError;
@@ -20,6 +19,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -297,7 +297,11 @@ final class CustomResourceParser {
       throw spec.get("joinOnTCPPort", "").fault("needs a TCP port", "set spec.connectorTCPPort");
     }
     return new ConnectorPorts(
-        udp == IKE_PORT ? 0 : udp, tcp, spec.flag("connectorWorkers", false), join, new TreeMap<>());
+        udp == IKE_PORT ? 0 : udp,
+        tcp,
+        spec.flag("connectorWorkers", false),
+        join,
+        new TreeMap<>());
   }
 
   private static int port(@Nullable YamlField field) throws ManifestException {

@@ -441,7 +441,8 @@ final class NftRules {
         "narrow_path",
         "filter hook postrouting priority mangle",
         rule.formatted("tcp flags syn", "tcp option maxseg size set 940"),
-        rule.formatted("meta length > 1000", "ip6 flowlabel set 0xfffff"));
+        // Recent kernels ignore the unaligned write of 'ip6 flowlabel set'.
+        rule.formatted("meta length > 1000", "@nh,0,32 set @nh,0,32 | 0xfffff"));
   }
 
   private void masquerade() {

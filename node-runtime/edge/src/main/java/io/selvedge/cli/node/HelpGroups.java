@@ -34,7 +34,7 @@ public final class HelpGroups implements IHelpSectionRenderer {
           new Group(
               "Troubleshooting",
               "doctor connectivity why-not ping service resolve dns-log swanctl support-bundle"
- + " try-connector"),
+                  + " try-connector"),
           new Group("Security and Recovery", "cert revoke authority backup restore"));
 
   private final List<Group> groups;

@@ -2,14 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.node;
 
-import io.selvedge.join.JoinClient;
-import io.selvedge.node.settings.ConnectorSettings;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.CommandResultPrinter;
 import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.join.JoinClient;
 import io.selvedge.join.JoinRejectedException;
 import io.selvedge.join.JoinServerInfo;
 import io.selvedge.join.NodeInvitation;
@@ -18,6 +17,7 @@ import io.selvedge.join.ServiceAccountJoinProcedure;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.TextFormatting;
+import io.selvedge.node.settings.ConnectorSettings;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;

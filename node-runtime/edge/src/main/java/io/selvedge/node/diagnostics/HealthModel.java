@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.paths.CloneDetector;
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.CONNECTOR;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
@@ -11,6 +10,7 @@ import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.FabricHealthAssessment.Cause;
 import io.selvedge.node.diagnostics.NodeHealth.State;
 import io.selvedge.node.status.LocalNodeHealth;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.paths.PathHealth;
 import java.util.HashMap;
 

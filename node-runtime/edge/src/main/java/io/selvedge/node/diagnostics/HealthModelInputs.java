@@ -33,9 +33,12 @@ public record HealthModelInputs(
     RolloutReport rollout,
     ConnectorAddresses connectors) {
 
-  /** The host names of the connectors, or else their addresses, and the time of their last change. */
+  /**
+   * The host names of the connectors, or else their addresses, and the time of their last change.
+   */
   public record ConnectorAddresses(List<String> declared, Instant since) {
-    public static final ConnectorAddresses UNKNOWN = new ConnectorAddresses(List.of(), Instant.EPOCH);
+    public static final ConnectorAddresses UNKNOWN =
+        new ConnectorAddresses(List.of(), Instant.EPOCH);
   }
 
   public static final HealthModelInputs NONE = recorded(List.of(), Map.of(), Map.of(), Map.of());
@@ -81,7 +84,14 @@ public record HealthModelInputs(
       Map<String, Instant> outages,
       Map<String, String> versions) {
     return new HealthModelInputs(
-        nodes, observations, outages, versions, List.of(), List.of(), RolloutReport.NONE, ConnectorAddresses.UNKNOWN);
+        nodes,
+        observations,
+        outages,
+        versions,
+        List.of(),
+        List.of(),
+        RolloutReport.NONE,
+        ConnectorAddresses.UNKNOWN);
   }
 
   /** Returns a copy whose nodes have the traits that their present labels give them. */
@@ -93,6 +103,13 @@ public record HealthModelInputs(
                     Trait.EXPECTED_OFFLINE,
                     intent != null && intent.isExpectedOffline(node.name())));
     return new HealthModelInputs(
-        labeled.toList(), observations, outages, versions, problems, rejections, rollout, connectors);
+        labeled.toList(),
+        observations,
+        outages,
+        versions,
+        problems,
+        rejections,
+        rollout,
+        connectors);
   }
 }

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import java.time.Instant;
-import java.util.TreeSet;
 import static io.selvedge.model.Problem.UNKNOWN_CAUSE;
 import static io.selvedge.node.diagnostics.HealthModelInputs.Trait.EDGE;
 
@@ -12,6 +10,7 @@ import io.selvedge.node.diagnostics.FabricHealthAssessment.Cause;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeHealth.State;
 import io.selvedge.node.diagnostics.NodeLivenessResolver.Contact;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
@@ -19,6 +18,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +83,9 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
     boolean hasName = declared.stream().anyMatch(each -> !each.matches(".*:.*|[0-9.]+"));
     var outdated = new TreeSet<String>();
     fabric.mainCause.forEach((node, cause) -> {
-      if (fabric.is(node, EDGE) && fabric.state(node) == State.OFFLINE && !fabric.is(node, Trait.NOT_JOINED)) {
+      if (fabric.is(node, EDGE)
+          && fabric.state(node) == State.OFFLINE
+          && !fabric.is(node, Trait.NOT_JOINED)) {
         if (fabric.inputs.outages().getOrDefault(node, Instant.MAX).isBefore(connectors.since())) {
           outdated.add(node);
         } else if (!declared.isEmpty() && !hasName) {

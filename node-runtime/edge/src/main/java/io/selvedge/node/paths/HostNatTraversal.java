@@ -3,10 +3,9 @@
 package io.selvedge.node.paths;
 
 import io.selvedge.model.ConnectorPorts;
-import java.util.Objects;
-import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.NatTraversalActions;
 import io.selvedge.paths.StunResult;
@@ -17,6 +16,7 @@ import io.selvedge.socket.SocketOperations;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -99,13 +99,16 @@ public final class HostNatTraversal implements NatTraversal {
       action.run();
       status.problems().clear(faultKey);
     } catch (IOException failed) {
-      status.problems().set(
-          faultKey,
-          Problem.error(
-              "failed to open %s: %s"
-                  .formatted(
-                      portDescription.replace("%d", Integer.toString(port)), failed.getMessage()),
-              "stop the program that 'ss -lntup sport = :%d' shows".formatted(port)));
+      status
+          .problems()
+          .set(
+              faultKey,
+              Problem.error(
+                  "failed to open %s: %s"
+                      .formatted(
+                          portDescription.replace("%d", Integer.toString(port)),
+                          failed.getMessage()),
+                  "stop the program that 'ss -lntup sport = :%d' shows".formatted(port)));
     }
   }
 

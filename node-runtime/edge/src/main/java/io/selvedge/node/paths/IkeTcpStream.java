@@ -57,8 +57,8 @@ final class IkeTcpStream implements DatagramConnection {
   /**
    * Creates a stream.
    *
-   * @param outer the socket itself, or the TLS socket on top of it. Only the plain socket is closed,
-   *     because closing TLS can block.
+   * @param outer the socket itself, or the TLS socket on top of it. Only the plain socket is
+   *     closed, because closing TLS can block.
    */
   private IkeTcpStream(Socket socket, Socket outer) throws IOException {
     this.socket = socket;

@@ -23,7 +23,9 @@ public interface NatTraversal extends AutoCloseable {
     return symptom;
   }
 
-  /** Returns the public address of a peer, whose tunnel over TCP arrives from a loopback address. */
+  /**
+   * Returns the public address of a peer, whose tunnel over TCP arrives from a loopback address.
+   */
   default IpAddress origin(IpAddress sender) {
     return sender;
   }

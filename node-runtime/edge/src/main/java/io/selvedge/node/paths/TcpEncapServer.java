@@ -2,11 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.socket.TcpRelay;
-import java.nio.charset.StandardCharsets;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.socket.SocketOperations;
+import io.selvedge.socket.TcpRelay;
 import java.io.Closeable;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,6 +14,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * Accepts TCP-encapsulated tunnels (RFC 9329), with or without TLS, on a connector and forwards
  * their datagrams to the local IKE daemon, which authenticates clients as usual. A client counts as
  * unauthenticated until the daemon sends ESP to it. The number of unauthenticated connections is
- * limited, and a new connection evicts the oldest. Join requests are passed on to the join port, if that is enabled.
+ * limited, and a new connection evicts the oldest. Join requests are passed on to the join port, if
+ * that is enabled.
  */
 final class TcpEncapServer implements Closeable {
   private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
@@ -175,7 +176,8 @@ final class TcpEncapServer implements Closeable {
         if (!authenticated && length > Integer.BYTES && datagram.getInt(0) != 0) {
           authenticated = true;
           release(socket);
-          origins.put(IpAddress.of(source(socket).getAddress()), IpAddress.of(socket.getInetAddress()));
+          origins.put(
+              IpAddress.of(source(socket).getAddress()), IpAddress.of(socket.getInetAddress()));
         }
         stream.write(datagram.array(), length);
       }

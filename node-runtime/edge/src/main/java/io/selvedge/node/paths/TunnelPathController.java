@@ -2,21 +2,20 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.model.Problem;
-import java.util.ArrayList;
-import io.selvedge.model.TextFormatting;
-import io.selvedge.node.status.ActiveProblems;
-import io.selvedge.paths.CloneDetector;
 import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PersistentSortedMap;
+import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.TextFormatting;
 import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.TunnelFlightRecorder;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.paths.ConnectorEndpointActions;
 import io.selvedge.paths.IkeDaemonAction;
 import io.selvedge.paths.IkeEndpoint;
@@ -47,6 +46,7 @@ import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -456,7 +456,8 @@ public final class TunnelPathController implements AutoCloseable {
     var lines = new ArrayList<String>();
     found.forEach((node, addresses) -> {
       var origins = addresses.stream().map(traversal::origin).sorted().toList();
-      lines.add("two hosts use the keys of " + node + ", at " + TextFormatting.join(" and ", origins));
+      lines.add(
+          "two hosts use the keys of " + node + ", at " + TextFormatting.join(" and ", origins));
     });
     deps.problems()
         .set(

@@ -2,32 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.node.settings.ConnectorSettings;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.io.DataInputStream;
 import io.selvedge.file.IoSupplier;
-import io.selvedge.file.SecretFile;
+import io.selvedge.node.settings.ConnectorSettings;
 import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
-import java.util.Base64;
+import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the connections of forwarded tunnels. TLS only lets a tunnel pass firewalls, and is not
@@ -35,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param certificate supplies the certificate that a connector presents
  */
-public record TunnelSockets(
-    ConnectorSettings settings, IoSupplier<SSLContext> certificate) {
+public record TunnelSockets(ConnectorSettings settings, IoSupplier<SSLContext> certificate) {
   private static final int TIMEOUT_MILLIS = 10_000;
   private static final int MAX_HEADER_BYTES = 8_192;
   private static final int TLS_HANDSHAKE = 22;

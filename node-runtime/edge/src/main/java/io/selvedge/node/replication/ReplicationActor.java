@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.replication;
 
-import io.selvedge.paths.CloneDetector;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.PreRestart;
@@ -29,6 +28,7 @@ import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordVersionReservationFile;
 import io.selvedge.node.timer.AdaptiveTicker;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
@@ -581,7 +581,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
                 .set(
                     CloneDetector.CODE,
                     present
-                        ? Problem.error("another host uses the keys of this node", CloneDetector.FIX)
+                        ? Problem.error(
+                            "another host uses the keys of this node", CloneDetector.FIX)
                         : null);
       }
     }

@@ -2,19 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.settings;
 
-import java.nio.file.Files;
-import io.selvedge.file.SecretFile;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
-import java.util.Map;
-import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.selvedge.file.SecretFile;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +30,9 @@ public record ConnectorSettings(
   /** Reads the value of the header {@code Proxy-Authorization}, or null without credentials. */
   public @Nullable String authorization() throws IOException {
     return Files.exists(credentials)
-        ? "Basic " + Base64.getEncoder().encodeToString(SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8))
+        ? "Basic "
+            + Base64.getEncoder()
+                .encodeToString(SecretFile.text(credentials).getBytes(StandardCharsets.UTF_8))
         : null;
   }
 

@@ -2,9 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.status;
 
-import io.selvedge.paths.CloneDetector;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.Problem;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PeerHealth;
 import io.selvedge.paths.PeerPath;

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
-import io.selvedge.paths.CloneDetector;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.DOWN;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.HEALTHY;
 import static io.selvedge.node.diagnostics.NodeObservation.TunnelState.MISSING;
@@ -13,10 +11,12 @@ import io.selvedge.json.Json;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
 import io.selvedge.node.diagnostics.NodeObservation.Source;
+import io.selvedge.node.diagnostics.NodeObservation.TunnelState;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.status.RolloutReport;
 import io.selvedge.node.status.RolloutReport.Stage;
 import io.selvedge.node.testing.ObservedFabric;
+import io.selvedge.paths.CloneDetector;
 import io.selvedge.paths.PathHealth;
 import java.time.Instant;
 import java.util.HashMap;
@@ -49,7 +49,9 @@ class HealthModelTest {
   @Test
   void blamesCloneForAllSymptomsOfItsNode() {
     var clone = Problem.error("two hosts use the keys of e3").withCode(CloneDetector.CODE);
-    fabric.problem("c", PathHealth.HEALTHY, clone.aboutNode("e3")).tunnel("e3", "e1", TunnelState.DOWN);
+    fabric
+        .problem("c", PathHealth.HEALTHY, clone.aboutNode("e3"))
+        .tunnel("e3", "e1", TunnelState.DOWN);
     fabric.problem("e3", PathHealth.DEGRADED, ISOLATED);
 
     assertThat(onlyProblem().message()).isEqualTo(clone.message());

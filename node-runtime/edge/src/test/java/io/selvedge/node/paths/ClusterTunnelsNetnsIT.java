@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.node.status.ActiveProblems;
 import static io.selvedge.testing.TestCluster.BEIJING;
 import static io.selvedge.testing.TestCluster.SHANGHAI;
 import static io.selvedge.testing.TestCluster.SUZHOU;
@@ -26,6 +25,7 @@ import io.selvedge.model.RemoteClusterRoutes;
 import io.selvedge.model.RemoteClusterRoutes.State;
 import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.paths.IcmpProber.Purpose;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.TunnelFlightRecorder;
@@ -124,7 +124,8 @@ class ClusterTunnelsNetnsIT {
                       kind == RemoteClusterProbeKind.SLOW ? Purpose.IDLE_CLUSTER : Purpose.CLUSTER),
               UdpIkeProber::new,
               _ -> _ -> {},
-              ConnectorDiscovery.NONE, new ActiveProblems(),
+              ConnectorDiscovery.NONE,
+              new ActiveProblems(),
               new PodTrafficIdleTracker(MonotonicClock::nowMillis),
               InstantSource.system()),
           MonotonicClock::nowMillis,

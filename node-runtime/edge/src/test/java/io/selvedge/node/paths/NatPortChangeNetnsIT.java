@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.node.status.ActiveProblems;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.CommandRunner;
@@ -22,6 +21,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.NatMapping;
 import io.selvedge.model.Payload;
 import io.selvedge.node.paths.IcmpProber.Purpose;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.TunnelFlightRecorder;
@@ -120,7 +120,8 @@ class NatPortChangeNetnsIT {
                       _ -> probers,
                       UdpIkeProber::new,
                       _ -> _ -> {},
-                      ConnectorDiscovery.NONE, new ActiveProblems(),
+                      ConnectorDiscovery.NONE,
+                      new ActiveProblems(),
                       new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                       InstantSource.system()),
                   MonotonicClock::nowMillis,

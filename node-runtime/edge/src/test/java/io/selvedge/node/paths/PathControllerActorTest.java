@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import io.selvedge.node.status.ActiveProblems;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +13,7 @@ import io.selvedge.driver.memory.MemoryIkeNetwork;
 import io.selvedge.driver.memory.MemoryIpsec;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.node.status.ActiveProblems;
 import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
@@ -96,7 +96,8 @@ class PathControllerActorTest {
                     _ -> (_, _, _) -> new FakeProber(),
                     _ -> new FakeIkeProber(),
                     _ -> _ -> {},
-                    ConnectorDiscovery.NONE, new ActiveProblems(),
+                    ConnectorDiscovery.NONE,
+                    new ActiveProblems(),
                     new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                     InstantSource.system()),
                 statusRegistry,
@@ -231,7 +232,8 @@ class PathControllerActorTest {
             _ -> (_, _, _) -> new FakeProber(),
             _ -> new FakeIkeProber(),
             _ -> _ -> {},
-            ConnectorDiscovery.NONE, new ActiveProblems(),
+            ConnectorDiscovery.NONE,
+            new ActiveProblems(),
             activity,
             InstantSource.system());
     statusRegistry.publish(new NodeStatusRegistry.PeerPaths(new TreeMap<>(), false));

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
-import java.util.Set;
-import io.selvedge.node.settings.ConnectorSettings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,6 +9,7 @@ import io.selvedge.disk.AtomicFile;
 import io.selvedge.membership.ReloadingTlsContext;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.IpAddress;
+import io.selvedge.node.settings.ConnectorSettings;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.StunResult;
 import io.selvedge.pki.CertificateAuthority;
@@ -35,6 +34,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -139,11 +139,13 @@ class StunAndTcpEncapTest {
   }
 
   private TunnelSockets sockets(@Nullable ServerSocket proxy) {
-    return new TunnelSockets(new ConnectorSettings(Set.of(),
-        proxy == null
-            ? null
-            : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
-        directory.resolve("credentials")),
+    return new TunnelSockets(
+        new ConnectorSettings(
+            Set.of(),
+            proxy == null
+                ? null
+                : InetSocketAddress.createUnresolved("127.0.0.1", proxy.getLocalPort()),
+            directory.resolve("credentials")),
         () -> {
           var random = new SecureRandom();
           var keys = IkeKeys.generate(random);

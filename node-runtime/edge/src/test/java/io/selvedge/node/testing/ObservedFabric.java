@@ -28,7 +28,8 @@ import java.util.TreeMap;
  * Builds the inputs of the health model. Nodes respond and are healthy until a test changes that.
  */
 public final class ObservedFabric {
-  private HealthModelInputs.ConnectorAddresses connectors = HealthModelInputs.ConnectorAddresses.UNKNOWN;
+  private HealthModelInputs.ConnectorAddresses connectors =
+      HealthModelInputs.ConnectorAddresses.UNKNOWN;
 
   private final SortedMap<String, HealthModelInputs.Node> nodes = new TreeMap<>();
   private final Map<String, Map<String, TunnelState>> tunnels = new HashMap<>();
