@@ -145,6 +145,9 @@ spec:
                 minimum: 1
                 maximum: 65535
                 description: The TCP port, such as 443, on which connectors accept tunnels from nodes whose UDP traffic is blocked. If not set, tunnels over TCP are disabled.
+              joinOnTCPPort:
+                type: boolean
+                description: Whether hosts and clusters can also join on connectorTCPPort, so that a site needs no other outbound port.
               connectorWorkers:
                 type: boolean
                 description: Whether each connector distributes its tunnels over eight additional IKE daemons, on UDP ports 4511 to 4518. Enable this for more than a few hundred edges.
@@ -235,6 +238,19 @@ spec:
                     maxProperties: 40
                     additionalProperties: { type: string, maxLength: 64 }
                     description: Agent arguments for all edges. The Node annotation argument.fabedge.io/NAME sets an argument for one edge.
+                  nodeSettings:
+                    type: array
+                    maxItems: 64
+                    description: Settings of the node agents. Later entries override earlier ones.
+                    items:
+                      type: object
+                      required: [settings]
+                      properties:
+                        nodeSelector:
+                          type: object
+                          additionalProperties: { type: string, maxLength: 63 }
+                          description: The labels of the nodes. An empty value matches any value. Without labels, the entry applies to all nodes.
+                        settings: { type: object, x-kubernetes-preserve-unknown-fields: true }
                   resources:
                     type: object
                     properties:

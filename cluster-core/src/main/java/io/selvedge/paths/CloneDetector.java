@@ -80,9 +80,11 @@ public final class CloneDetector {
         && before.older() == overlap.older()
         && before.olderPackets() < overlap.olderPackets()
         && (last == null || last.winner().id() != newest.id())) {
-      boolean continues =
-          last != null && (last.winner().id() == older.id() || last.count() >= REQUIRED_TAKEOVERS);
-      takeovers.put(peer, new Takeover(newest, older, continues ? last.count() + 1 : 1, now));
+      int earlier =
+          last != null && (last.winner().id() == older.id() || last.count() >= REQUIRED_TAKEOVERS)
+              ? last.count()
+              : 0;
+      takeovers.put(peer, new Takeover(newest, older, earlier + 1, now));
     }
   }
 }

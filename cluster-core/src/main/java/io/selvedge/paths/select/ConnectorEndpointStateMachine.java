@@ -71,6 +71,9 @@ final class ConnectorEndpointStateMachine {
   private final Map<ConnectorEndpoint, RetryState> retries = new HashMap<>();
   private final Map<ConnectorEndpoint, String> failures = new HashMap<>();
 
+  private final Map<String, Long> knownSince = new HashMap<>();
+  private boolean preferOldest;
+
   /** The endpoints that have responded and failed in this round. */
   private final Set<ConnectorEndpoint> tried = new HashSet<>();
 
@@ -137,7 +140,12 @@ final class ConnectorEndpointStateMachine {
       candidates = in.candidates();
       retries.keySet().retainAll(candidates);
       failures.keySet().retainAll(candidates);
-      startBurst(now);
+      knownSince.keySet().retainAll(candidates.stream().map(ConnectorEndpoint::host).toList());
+      candidates.forEach(each -> knownSince.putIfAbsent(each.host(), now));
+      roundAt = NEVER;
+      if (failing && now - changedAt < PAUSE_AFTER_MILLIS) {
+        burstUntil = now + BURST_MILLIS;
+      }
     }
     var endpoint = observeTunnel(in, now);
     if (failing) {
@@ -266,13 +274,25 @@ final class ConnectorEndpointStateMachine {
         return endpoint;
       }
     }
-    if (tried.containsAll(responding)) {
-      tried.clear();
+    // Forged DNS answers can supply new hosts for ever, so the oldest ones get every second
+    // attempt.
+    long oldest = responding.stream().mapToLong(this::firstSeen).min().orElseThrow();
+    preferOldest = !preferOldest;
+    var preferred =
+        responding.stream().filter(each -> (firstSeen(each) == oldest) == preferOldest).toList();
+    var round = preferred.isEmpty() ? responding : preferred;
+    if (tried.containsAll(round)) {
+      tried.removeAll(round);
     }
-    return responding.stream()
+    tried.removeIf(each -> !each.equals(endpoint) && !candidates.contains(each));
+    return round.stream()
         .filter(each -> !tried.contains(each))
         .min(Comparator.comparingLong(this::resemblanceToTried))
         .orElseThrow();
+  }
+
+  private long firstSeen(ConnectorEndpoint endpoint) {
+    return knownSince.getOrDefault(endpoint.host(), Long.MAX_VALUE);
   }
 
   /** Whatever has stopped one endpoint probably stops those with the same protocol or address. */
@@ -376,12 +396,6 @@ final class ConnectorEndpointStateMachine {
 
   private long interval(long now) {
     return Math.clamp((now - changedAt) / 20, MIN_INTERVAL_MILLIS, MAX_INTERVAL_MILLIS);
-  }
-
-  private void startBurst(long now) {
-    burstUntil = failing ? now + BURST_MILLIS : burstUntil;
-    roundAt = NEVER;
-    pausedUntil = Math.min(pausedUntil, now);
   }
 
   /** Returns the time for a handshake and a probe, which is longer on a slow or lossy link. */

@@ -13,13 +13,14 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Selects one of a host's uplinks by sending IKE probes from each uplink to the IKE daemons of
  * peers. The selector leaves a failing uplink only if another uplink performs better, so nothing
- * changes if all uplinks fail equally. Works in rounds of one second, or longer on a slow link. Not
- * thread-safe.
+ * changes if all uplinks fail equally, until no tunnel has left the site for a minute. Works in
+ * rounds of one second, or longer on a slow link. Not thread-safe.
  */
 public final class UplinkSelector {
   /**
@@ -50,6 +51,9 @@ public final class UplinkSelector {
   private static final int METERED_ROUNDS = 6;
 
   private static final int ROUNDS_PER_MINUTE = 60;
+
+  /** The time for which an uplink that passes IKE probes, but no tunnels, is avoided. */
+  private static final int AVOIDED_ROUNDS = 60 * ROUNDS_PER_MINUTE;
 
   /**
    * An uplink that can be selected.
@@ -82,6 +86,7 @@ public final class UplinkSelector {
     int probesPerEndpoint;
     long probingSince;
     int lossFreeRounds;
+    long avoidedUntil;
     long failbackRounds = FAILBACK_ROUNDS;
 
     /**
@@ -132,6 +137,7 @@ public final class UplinkSelector {
   private final Map<Uplink, UplinkStats> statsByUplink = new HashMap<>();
   private @Nullable Uplink chosen;
   private long round;
+  private int isolatedRounds;
   private long failbackRound = Long.MIN_VALUE / 2;
 
   /**
@@ -155,6 +161,11 @@ public final class UplinkSelector {
     }
   }
 
+  /** Records, once per round, whether all tunnels that leave the site are down. */
+  public void observeIsolation(boolean isolated) {
+    isolatedRounds = isolated ? isolatedRounds + 1 : 0;
+  }
+
   /**
    * Finishes the current round, selects an uplink, and returns the IKE probes to send from each
    * uplink in the next round.
@@ -169,6 +180,7 @@ public final class UplinkSelector {
     uplinks.forEach(each -> stats(each).finishRound());
     var probes = new LinkedHashMap<Uplink, List<IkeEndpoint>>();
     var selected = uplinks.isEmpty() ? null : choose(uplinks);
+    isolatedRounds = Objects.equals(selected, chosen) ? isolatedRounds : 0;
     chosen = selected;
     if (selected == null || uplinks.size() == 1) {
       return probes;
@@ -199,8 +211,16 @@ public final class UplinkSelector {
           .orElse(uplinks.getFirst());
     }
     var active = stats(before);
+    // The probes do not show whether an uplink passes ESP, or only TCP.
+    if (isolatedRounds >= ROUNDS_PER_MINUTE) {
+      active.avoidedUntil = active.isFailing() ? 0 : round + AVOIDED_ROUNDS;
+      return uplinks.get((uplinks.indexOf(before) + 1) % uplinks.size());
+    }
     for (var each : uplinks) {
       var other = stats(each);
+      if (round < other.avoidedUntil) {
+        continue;
+      }
       if (!each.equals(before) && active.isFailing() && other.isBetterThan(active)) {
         active.failbackRounds =
             HOLD_DOWN.afterFailure(active.failbackRounds, round - failbackRound);

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -135,8 +136,21 @@ class ConnectorEndpointSelectorTest {
 
   @Test
   void findsAnEndpointWhoseProbesAreDropped() {
-    run(120, each -> each.transport() == Transport.TLS, ALL, NONE);
+    run(120, each -> each.transport() == Transport.FORWARDED_UDP, ALL, NONE);
+    assertThat(current().transport()).isEqualTo(Transport.FORWARDED_UDP);
+  }
+
+  @Test
+  void connectsAlthoughForgedAnswersKeepSupplyingAddressesThatRespond() {
+    for (int round = 0; round < 30; round++) {
+      answers =
+          IntStream.range(3 * round, 3 * round + 3)
+              .mapToObj(each -> new ConnectorChoice.Address(IpAddress.parse("192.0.2." + each), 0))
+              .toList();
+      run(20, ALL, stream(Transport.TLS)::equals);
+    }
     assertThat(current()).isEqualTo(stream(Transport.TLS));
+    assertThat(lostPings).isLessThan(120);
   }
 
   @Test

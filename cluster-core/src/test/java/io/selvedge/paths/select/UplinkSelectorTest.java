@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class UplinkSelectorTest {
   private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.168.1.2"), null);
@@ -55,6 +57,20 @@ class UplinkSelectorTest {
       round();
     }
     return rounds;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 1", "1, 1"})
+  void findsTheUplinkThatPassesTunnelsWhateverTheProbesShow(double wifiLoss, double lteLoss) {
+    loss.putAll(Map.of(WIFI, wifiLoss, LTE, lteLoss));
+    int isolated = 0;
+    for (int second = 0; second < 1_800; second++) {
+      boolean fails = !LTE.equals(selector.chosen());
+      isolated += fails ? 1 : 0;
+      selector.observeIsolation(fails);
+      round();
+    }
+    assertThat(isolated).isBetween(60, 62);
   }
 
   @Test

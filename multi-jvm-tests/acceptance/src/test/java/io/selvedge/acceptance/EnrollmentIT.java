@@ -254,8 +254,9 @@ class EnrollmentIT {
         http_access allow CONNECT https user
         http_access deny !user
         http_access deny all
-        """;
-    var file = Files.writeString(directory.resolve("squid.conf"), config.formatted(user, password));
+        """
+            .formatted(user, password);
+    var file = Files.writeString(directory.resolve("squid.conf"), config);
     new Netns(netns(host))
         .start(
             directory.resolve("squid.log"),

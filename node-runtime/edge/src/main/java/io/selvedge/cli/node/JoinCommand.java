@@ -163,12 +163,14 @@ public final class JoinCommand extends CliCommand {
     var settings =
         "selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrollment = \"%s\" }"
             .formatted(node, directory.toAbsolutePath());
-    if (!proxy.isEmpty() && !NodeSocketClient.runsInPod()) {
+    boolean needsProxy = !proxy.isEmpty() && !NodeSocketClient.runsInPod();
+    if (needsProxy) {
       settings += "\nselvedge.node.connector.proxy = \"" + proxy + "\"";
     }
     if (!Files.exists(config)) {
       AtomicFile.write(config, settings + "\n");
-    } else if (!isConfigFor(node, config)) {
+    } else if (!isConfigFor(node, config)
+        || (needsProxy && !Files.readString(config).contains(proxy))) {
       next.add(
           "%s already exists and was not changed; it must contain: %s".formatted(config, settings));
     }

@@ -195,7 +195,9 @@ final class FabricHealthAssessment {
   private FabricProblem finish(Cause cause) {
     var problem = cause.problem;
     cause.affected.removeAll(cause.nodes);
-    var details = new ArrayList<>(cause.details.stream().limit(MAX_DETAILS).toList());
+    // A failed tunnel lists all endpoints of its connector.
+    int limit = NodeObservation.describesTunnel(problem) ? 3 * MAX_DETAILS : MAX_DETAILS;
+    var details = new ArrayList<>(cause.details.stream().limit(limit).toList());
     if (!cause.affected.isEmpty()) {
       details.add("affected nodes: " + TextFormatting.abbreviate(cause.affected, MAX_DETAILS));
     }

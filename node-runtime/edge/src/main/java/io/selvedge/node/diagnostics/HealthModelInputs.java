@@ -48,6 +48,7 @@ public record HealthModelInputs(
     EDGE,
     CONNECTOR,
     SPARE,
+    DRAINING,
     /** The node has the label for expected outages. */
     EXPECTED_OFFLINE,
     NOT_JOINED,
@@ -60,7 +61,7 @@ public record HealthModelInputs(
 
     /** Creates a node from the names of its roles. */
     public static Node of(String name, String site, List<String> roles) {
-      var traits = EnumSet.of(Trait.EDGE, Trait.CONNECTOR, Trait.SPARE);
+      var traits = EnumSet.of(Trait.EDGE, Trait.CONNECTOR, Trait.SPARE, Trait.DRAINING);
       traits.removeIf(trait -> !roles.contains(EnumNames.lower(trait)));
       return new Node(name, site, traits);
     }

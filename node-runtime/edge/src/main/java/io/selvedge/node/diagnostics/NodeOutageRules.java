@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -76,33 +75,39 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
     }
   }
 
-  /** Warns of the offline edges that will look for the connectors only at their last addresses. */
+  /** Warns of the edges that a change of addresses or the removal of a connector would strand. */
   void warnOfStrandedEdges() {
-    var connectors = fabric.inputs.connectors();
-    var declared = connectors.declared();
-    boolean hasName = declared.stream().anyMatch(each -> !each.matches(".*:.*|[0-9.]+"));
-    var outdated = new TreeSet<String>();
-    fabric.mainCause.forEach((node, cause) -> {
-      if (fabric.is(node, EDGE)
-          && fabric.state(node) == State.OFFLINE
-          && !fabric.is(node, Trait.NOT_JOINED)) {
-        if (fabric.inputs.outages().getOrDefault(node, Instant.MAX).isBefore(connectors.since())) {
-          outdated.add(node);
-        } else if (!declared.isEmpty() && !hasName) {
-          cause.details.add(
-              "changing or removing the connectors' addresses (%s) now would strand the site"
-                  .formatted(FabricHealthAssessment.listed(declared)));
-        }
-      }
-    });
-    if (!outdated.isEmpty()) {
+    var changedAt = fabric.inputs.connectors().since();
+    warn(
+        edge ->
+            fabric.state(edge) == State.OFFLINE
+                && fabric.inputs.outages().getOrDefault(edge, Instant.MAX).isBefore(changedAt),
+        "the connectors' addresses have changed since %s went offline, so removing the previous"
+            + " ones strands the site",
+        "keep a previous address reachable, or run 'selvedge try-connector' at the site");
+    var draining =
+        fabric.connectors.stream().filter(each -> fabric.is(each, Trait.DRAINING)).toList();
+    warn(
+        edge ->
+            fabric.reachesPeer(edge, draining::contains)
+                && fabric.connectors.stream()
+                    .filter(each -> !draining.contains(each))
+                    .map(each -> fabric.tunnelState(edge, each))
+                    .noneMatch(NodeObservation.TunnelState::passesTraffic),
+        "removing the draining connector would strand %s, which reaches no other",
+        "wait until the site reaches another connector, or open its firewall");
+  }
+
+  private void warn(Predicate<String> selected, String message, String fix) {
+    var edges =
+        fabric.nodes.keySet().stream()
+            .filter(each -> fabric.is(each, EDGE))
+            .filter(selected)
+            .toList();
+    if (!edges.isEmpty()) {
       var warning =
-          Problem.warning(
-              "the connectors' addresses have changed since %s went offline, so removing the previous ones strands the site"
-                  .formatted(FabricHealthAssessment.listed(outdated)),
-              "keep a previous address reachable, or run 'selvedge try-connector %s' at the site"
-                  .formatted(declared.isEmpty() ? "ADDRESS" : declared.getLast()));
-      fabric.cause(warning.withCode("connector-addresses").withSubject("fabric")).namesNodes = true;
+          Problem.warning(message.replace("%s", FabricHealthAssessment.listed(edges)), fix);
+      fabric.cause(warning.withCode("stranded").withSubject("fabric")).namesNodes = true;
     }
   }
 
@@ -160,6 +165,12 @@ record NodeOutageRules(FabricHealthAssessment fabric) {
           isEdge && !fabric.is(first, Trait.KUBELET_REACHABLE)
               ? "check its power and its connection to the connectors"
               : "check that its host and agent are running, and that it reaches the connectors";
+      var declared = fabric.inputs.connectors().declared();
+      if (isEdge
+          && !declared.isEmpty()
+          && declared.stream().allMatch(each -> each.matches(".*:.*|[0-9.]+"))) {
+        fix += "; changing the connectors' addresses now would strand it";
+      }
       problem =
           Problem.error(subject + " is offline", fix)
               .withSeverity(

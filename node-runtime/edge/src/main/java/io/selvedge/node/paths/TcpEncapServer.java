@@ -15,11 +15,13 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -45,6 +47,9 @@ final class TcpEncapServer implements Closeable {
    * allows for many nodes behind one NAT.
    */
   static final int MAX_UNAUTHENTICATED_PER_SOURCE = 128;
+
+  /** Prevents a client from choosing the loopback address of another. */
+  private static final long HASH_KEY = new SecureRandom().nextLong();
 
   private final TunnelSockets tunnels;
   private final ServerSocket server;
@@ -95,8 +100,7 @@ final class TcpEncapServer implements Closeable {
   }
 
   private synchronized void admit(Socket socket) {
-    var address = IpAddress.of(socket.getInetAddress());
-    var origin = Cidr.of(address, Math.min(address.bits(), Long.SIZE));
+    var origin = prefixOf(socket);
     var same =
         unauthenticated.entrySet().stream()
             .filter(each -> each.getValue().equals(origin))
@@ -111,6 +115,11 @@ final class TcpEncapServer implements Closeable {
     unauthenticated.remove(oldest);
     SocketOperations.closeQuietly(oldest);
     unauthenticated.put(socket, origin);
+  }
+
+  private static Cidr prefixOf(Socket socket) {
+    var address = IpAddress.of(socket.getInetAddress());
+    return Cidr.of(address, Math.min(address.bits(), Long.SIZE));
   }
 
   private synchronized void release(Socket socket) {
@@ -159,8 +168,7 @@ final class TcpEncapServer implements Closeable {
    * limits of the IKE daemon and the join server still distinguish clients.
    */
   private static InetSocketAddress source(Socket socket) throws IOException {
-    int hash = socket.getInetAddress().hashCode();
-    hash ^= hash >>> 16;
+    int hash = new SplittableRandom(HASH_KEY + prefixOf(socket).hashCode()).nextInt();
     return new InetSocketAddress(
         InetAddress.getByAddress(new byte[] {127, 46, (byte) (hash >> 8), (byte) hash}), 0);
   }

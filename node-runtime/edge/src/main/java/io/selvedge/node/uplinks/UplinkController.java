@@ -119,6 +119,7 @@ public final class UplinkController implements AutoCloseable {
     if (++secondsInRound * 1_000 >= statusRegistry.link().timeoutMillis()
         || usable.stream().noneMatch(each -> each.equals(current.chosen()))) {
       secondsInRound = 0;
+      current.observeIsolation(!candidates.isEmpty() && isIsolated());
       sendProbes(
           current.next(
               candidates.isEmpty()
@@ -313,6 +314,13 @@ public final class UplinkController implements AutoCloseable {
         .filter(peer -> peer.daemon() == PeerTunnelPlan.IkeDaemon.RELAY)
         .flatMap(peer -> Stream.ofNullable(statusRegistry.tunnels().health().get(peer.name())))
         .noneMatch(known -> known.health() == PathHealth.HEALTHY && !known.quality().isSuspect());
+  }
+
+  private boolean isIsolated() {
+    return peers()
+        .filter(peer -> peer.via() != PeerTunnelPlan.PathType.LAN)
+        .map(peer -> statusRegistry.tunnels().health().get(peer.name()))
+        .allMatch(known -> known == null || known.health() == PathHealth.DOWN);
   }
 
   private void sendProbes(Map<Uplink, List<IkeEndpoint>> probes) {

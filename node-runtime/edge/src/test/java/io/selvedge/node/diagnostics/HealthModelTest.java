@@ -70,14 +70,24 @@ class HealthModelTest {
   @Test
   void warnsBeforeConnectorAddressChangeStrandsOfflineSite() {
     fabric.switchOff("e3").recordOutage("e3", SINCE).declare(SINCE.minusSeconds(1), "192.0.2.1");
-    assertThat(onlyProblem().details()).anyMatch(each -> each.contains("would strand"));
+    assertThat(onlyProblem().fix()).contains("would strand");
 
     fabric.declare(SINCE.minusSeconds(1), "hub.example");
-    assertThat(onlyProblem().details()).noneMatch(each -> each.contains("strand"));
+    assertThat(onlyProblem().fix()).doesNotContain("strand");
 
     fabric.declare(SINCE.plusSeconds(1), "192.0.2.1", "192.0.2.2");
     assertThat(fabric.health().problems())
         .anyMatch(each -> each.message().contains("have changed since e3 went offline"));
+  }
+
+  @Test
+  void warnsBeforeRemovalOfTheOnlyConnectorThatAnEdgeReaches() {
+    fabric.add("d", "d", Trait.CONNECTOR, "c", "e1", "e2", "e3").mark("c", Trait.DRAINING);
+    assertThat(fabric.health().problems()).isEmpty();
+
+    fabric.tunnel("e3", "d", TunnelState.MISSING);
+    assertThat(fabric.health().problems())
+        .anyMatch(each -> each.message().contains("would strand e3,"));
   }
 
   @Test
