@@ -107,7 +107,7 @@ public record ExportedService(ServiceSpec spec) implements Payload {
   public SortedMap<String, ExportedService> parts() {
     var whole = new ServiceIntent(spec.withPods(List.of()), new TreeMap<>(Map.of("", spec.pods())));
     var parts = new TreeMap<String, ExportedService>();
-    ServiceRecordSplitter.split(spec.id(), whole)
+    ServiceRecordSplitter.split(spec.id(), whole, _ -> false)
         .forEach((name, part) -> {
           var pods = part.podsByNode().values().stream().flatMap(Set::stream).toList();
           parts.put(name, new ExportedService(part.spec().withPods(pods)));

@@ -3,47 +3,50 @@
 package io.selvedge.model;
 
 import java.util.Arrays;
-import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /**
- * The record that defines a policy snapshot. A node uses the snapshot only when it has every listed
- * {@link PolicySnapshotBucket} from the same writer, so a change to several buckets is atomic.
+ * The record that defines the policy snapshot of the cluster or of one namespace. A node uses the
+ * snapshot only when its {@link PolicySnapshotBucket}s from the same writer have the stated digest,
+ * so a change to several buckets is atomic.
  *
+ * @param namespace empty for the cluster's snapshot
  * @param enabled whether nodes enforce the policies
  * @param listsAllPods see {@link PolicyIntent#listsAllPods}
  * @param publishedAt the time of publication, in epoch seconds
- * @param buckets the buckets that are not empty, by their number
+ * @param digest the result of {@link #digestOf} for the buckets
  */
 public record PolicySnapshotIndex(
-    boolean enabled, boolean listsAllPods, long publishedAt, SortedMap<Integer, Entry> buckets)
+    String namespace, boolean enabled, boolean listsAllPods, long publishedAt, Bytes digest)
     implements Payload {
-  public static final ReplicationScope SCOPE = PolicySnapshotBucket.scope(0);
   public static final int DIGEST_SIZE = 16;
 
-  public PolicySnapshotIndex {
-    buckets = ImmutableCopies.sortedMap(buckets);
-  }
-
   /**
-   * The expected content of a bucket.
-   *
-   * @param parts the number of records over which the content is split
-   * @param digest the first {@value #DIGEST_SIZE} bytes of the content's SHA-256 hash
+   * Combines the {@link PolicySnapshotBucket#digest}s of a snapshot in any order. A sum suffices,
+   * because the writer of the index has also signed the buckets.
    */
-  public record Entry(int parts, Bytes digest) {
-    public static Entry of(int parts, byte[] content) {
-      var hash = Digests.sha256().digest(content);
-      return new Entry(parts, Bytes.of(Arrays.copyOf(hash, DIGEST_SIZE)));
-    }
+  public static Bytes digestOf(Stream<Bytes> buckets) {
+    var sum = new long[2];
+    buckets.forEach(each -> Arrays.setAll(sum, i -> sum[i] + each.longAt(i * Long.BYTES)));
+    return Bytes.ofLongs(sum);
   }
 
-  public static RecordSubjectId subject(String cluster) {
-    return new RecordSubjectId(cluster, "policy:index");
+  public ReplicationScope scope() {
+    return PolicySnapshotBucket.scope(namespace, 0);
+  }
+
+  public RecordSubjectId subject(String cluster) {
+    return new RecordSubjectId(cluster, "policy:" + namespace + "/index");
   }
 
   /** Returns this index with another time of publication, in epoch seconds. */
   public PolicySnapshotIndex at(long time) {
-    return new PolicySnapshotIndex(enabled, listsAllPods, time, buckets);
+    return new PolicySnapshotIndex(namespace, enabled, listsAllPods, time, digest);
+  }
+
+  /** Returns the payload that replaces this index when its namespace has no policies any longer. */
+  public PolicySnapshotIndex emptied() {
+    return new PolicySnapshotIndex(namespace, false, false, publishedAt, digestOf(Stream.empty()));
   }
 
   @Override

@@ -32,7 +32,12 @@ public record RecordType(int number) implements Comparable<RecordType> {
   public static final RecordType REMOTE_EDGE_TUNNELS = new RecordType(23);
   public static final RecordType EXPORTED_EDGE = new RecordType(24);
 
-  /** Returns whether the type serves network policies. Such records are not in the view. */
+  /** Returns false for Services and policies, which change too often to be part of the view. */
+  public boolean isInView() {
+    return !isPolicy() && !equals(SERVICE_SPEC);
+  }
+
+  /** Returns whether the type serves network policies. */
   public boolean isPolicy() {
     return number >= POLICY_INDEX.number && number <= POD_ADDRESSES.number;
   }

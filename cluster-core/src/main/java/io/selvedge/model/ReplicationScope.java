@@ -61,6 +61,14 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
     }
   }
 
+  /** The scope for the policies of one namespace. The sites that run its pods replicate it. */
+  record OfNamespace(String name) implements ReplicationScope {
+    @Override
+    public String toString() {
+      return "namespace:" + name;
+    }
+  }
+
   /**
    * The scope for records about one node. The node and the peers that may communicate with it
    * replicate it.
@@ -100,9 +108,12 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
     return this instanceof OfService && OfService.SHARDS.contains(this);
   }
 
-  /** Returns false for the scopes of Services and exports, which are too large for the view. */
+  /**
+   * Returns false for the scopes of Services, policies and exports, which are too large for the
+   * view.
+   */
   default boolean isInView() {
-    return !isServiceShard() && !(this instanceof OfExports);
+    return !isServiceShard() && !(this instanceof OfExports) && !(this instanceof OfNamespace);
   }
 
   /** Returns whether the records of this scope are replicated between clusters. */
@@ -121,6 +132,7 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
       case "site" -> new Site(rest);
       case "community" -> new OfCommunity(rest);
       case "service" -> new OfService(rest);
+      case "namespace" -> new OfNamespace(rest);
       case "clusterset" -> new ClusterSet();
       case "cluster" -> new OfMemberCluster(rest);
       case "exports" -> new OfExports(rest);
@@ -155,6 +167,6 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
     if (scope instanceof OfService || scope instanceof Site) {
       return 3;
     }
-    return scope instanceof Fabric ? 1 : 0;
+    return scope instanceof Fabric || scope instanceof OfNamespace ? 1 : 0;
   }
 }

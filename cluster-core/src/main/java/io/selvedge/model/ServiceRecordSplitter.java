@@ -13,6 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * the service's name and all its settings. Further pods are in parts named {@code name#1} and so
  * on, and further ports in parts named {@code name#ports}. A part that is still too large is
  * halved, and its halves get the suffixes {@code .0} and {@code .1}.
+ *
+ * <p>The endpoints on each edge are always in parts of their own, named {@code name#@HASH}. These
+ * are in the edge's scope, so they reach only its peers.
  *
  * <p>Adding or removing a pod or port rarely moves more than one other to another part, so a node
  * that has only some of the updated parts still has a nearly complete service.
@@ -64,8 +68,23 @@ public final class ServiceRecordSplitter {
         : null;
   }
 
-  /** Returns the parts of a service by name. A small service is its own only part. */
-  public static Map<String, ServiceIntent> split(String id, ServiceIntent whole) {
+  public static boolean isEdgePart(String part) {
+    return part.contains("#@");
+  }
+
+  /** Returns the scope of a part, or null if it is an edge's part that names no single node. */
+  public static @Nullable ReplicationScope scope(String part, ServiceSpec spec) {
+    if (!isEdgePart(part)) {
+      return ReplicationScope.OfService.of(part);
+    }
+    var nodes = spec.pods().stream().map(ServiceSpec.Pod::node).distinct().toList();
+    var node = nodes.size() == 1 ? nodes.getFirst() : null;
+    return node == null ? null : new ReplicationScope.OfNode(node);
+  }
+
+  /** Returns the parts of a service by name. A small service in the cloud is its own only part. */
+  public static Map<String, ServiceIntent> split(
+      String id, ServiceIntent whole, Predicate<String> isEdge) {
     var spec = whole.spec();
     int remaining = MAX_PART_BYTES - settingsSize(spec);
     var firstPorts = new TreeSet<Port>();
@@ -79,17 +98,20 @@ public final class ServiceRecordSplitter {
       }
     }
     var firstPods = new ArrayList<PodWithHash>();
-    var otherPods = new TreeMap<Integer, List<PodWithHash>>();
+    var otherPods = new TreeMap<String, List<PodWithHash>>();
     for (var node : whole.podsByNode().entrySet()) {
+      boolean edge = isEdge.test(node.getKey());
       for (var pod : node.getValue()) {
         var placed = new PodWithHash(node.getKey(), pod);
-        remaining -= placed.size();
-        if (firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
+        remaining -= edge ? 0 : placed.size();
+        if (!edge && firstPods.size() < FIRST_PART_PODS && remaining >= 0) {
           firstPods.add(placed);
         } else {
-          otherPods
-              .computeIfAbsent(1 + Math.floorMod(placed.hash(), POD_PARTS), _ -> new ArrayList<>())
-              .add(placed);
+          var suffix =
+              edge
+                  ? "@" + Digests.shortHex(node.getKey())
+                  : Integer.toString(1 + Math.floorMod(placed.hash(), POD_PARTS));
+          otherPods.computeIfAbsent(suffix, _ -> new ArrayList<>()).add(placed);
         }
       }
     }
@@ -114,7 +136,7 @@ public final class ServiceRecordSplitter {
             PodWithHash::size,
             PodWithHash::hash,
             (name, some) -> parts.put(name, part(bare, List.of(), some)));
-    otherPods.forEach((number, some) -> pods.place(id + "#" + number, some, 0));
+    otherPods.forEach((suffix, some) -> pods.place(id + "#" + suffix, some, 0));
     return parts;
   }
 

@@ -62,7 +62,9 @@ public final class GossipCodec {
     return switch (proto.getMessageCase()) {
       case SUMMARY -> summary(proto.getSummary());
       case AGREED ->
-          new GossipMessage.SummaryMatched(hash("agreed.digest", proto.getAgreed().getDigest()));
+          new GossipMessage.SummaryMatched(
+              hash("agreed.digest", proto.getAgreed().getDigest()),
+              proto.getAgreed().getHasCloud());
       case INTERESTS -> interests(proto.getInterests());
       case BUCKETS -> buckets(proto.getBuckets());
       case DIGESTS -> digests(proto.getDigests());
@@ -100,8 +102,11 @@ public final class GossipCodec {
     var proto = GossipProto.newBuilder();
     return switch (message) {
       case GossipMessage.Summary summary -> proto.setSummary(summary(summary)).build();
-      case GossipMessage.SummaryMatched(var digest) ->
-          proto.setAgreed(AgreedProto.newBuilder().setDigest(byteString(digest))).build();
+      case GossipMessage.SummaryMatched(var digest, var hasCloud) ->
+          proto
+              .setAgreed(
+                  AgreedProto.newBuilder().setDigest(byteString(digest)).setHasCloud(hasCloud))
+              .build();
       case GossipMessage.ReplicatedScopeList interests ->
           proto.setInterests(interests(interests)).build();
       case GossipMessage.BucketDigests buckets -> proto.setBuckets(buckets(buckets)).build();
@@ -131,6 +136,7 @@ public final class GossipCodec {
         .setInterests(byteString(summary.interests()))
         .setKnown(byteString(summary.known()))
         .setDigest(byteString(summary.digest()))
+        .setHasCloud(summary.hasCloud())
         .build();
   }
 
@@ -139,7 +145,8 @@ public final class GossipCodec {
     return new GossipMessage.Summary(
         bytes("summary.interests", proto.getInterests(), GossipMessage.SHORT_SIZE),
         known == null ? Bytes.EMPTY : known,
-        hash("summary.digest", proto.getDigest()));
+        hash("summary.digest", proto.getDigest()),
+        proto.getHasCloud());
   }
 
   private static InterestsProto interests(GossipMessage.ReplicatedScopeList interests) {

@@ -31,11 +31,13 @@ public sealed interface GossipMessage {
    * @param known the digest of the set of scopes that the receiver has announced to the sender;
    *     empty if it has announced none
    * @param digest the digest of the sender's records in all scopes that both nodes replicate
+   * @param hasCloud whether the sender is an edge that receives records from a cloud node
    */
-  record Summary(Bytes interests, Bytes known, Bytes digest) implements GossipMessage {}
+  record Summary(Bytes interests, Bytes known, Bytes digest, boolean hasCloud)
+      implements GossipMessage {}
 
   /** Confirms that the digest in a received summary matches the sender's own digest. */
-  record SummaryMatched(Bytes digest) implements GossipMessage {}
+  record SummaryMatched(Bytes digest, boolean hasCloud) implements GossipMessage {}
 
   /**
    * Announces the scopes that the sender replicates within a range of scope hashes.

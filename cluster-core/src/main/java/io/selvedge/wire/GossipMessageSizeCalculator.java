@@ -22,9 +22,10 @@ final class GossipMessageSizeCalculator {
   static int of(GossipMessage message) {
     return nested(
         switch (message) {
-          case GossipMessage.Summary(var interests, var known, var digest) ->
-              bytes(interests) + bytes(known) + bytes(digest);
-          case GossipMessage.SummaryMatched(var digest) -> bytes(digest);
+          case GossipMessage.Summary(var interests, var known, var digest, var hasCloud) ->
+              bytes(interests) + bytes(known) + bytes(digest) + (hasCloud ? TAG + 1 : 0);
+          case GossipMessage.SummaryMatched(var digest, var hasCloud) ->
+              bytes(digest) + (hasCloud ? TAG + 1 : 0);
           case GossipMessage.ReplicatedScopeList(
                   var all,
                   var whole,

@@ -29,14 +29,15 @@ import io.selvedge.wire.proto.PodAddressesProto;
 import io.selvedge.wire.proto.PodIdentityProto;
 import io.selvedge.wire.proto.PolicyBucketProto;
 import io.selvedge.wire.proto.PolicyContentProto;
-import io.selvedge.wire.proto.PolicyIndexEntryProto;
 import io.selvedge.wire.proto.PolicyIndexProto;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Encodes and decodes the records for network policies. Equal values have equal encodings. Decoded
@@ -56,7 +57,10 @@ public final class PolicyRecordCodec {
             proto.addNamespaces(
                 NamespaceProto.newBuilder().setName(name).addAllLabels(alternating(labels))));
     new TreeMap<>(content.pods()).values().forEach(pod -> proto.addPods(pod(pod)));
-    return proto.build().toByteArray();
+    return proto
+        .addAllNamespacesWithPolicies(new TreeSet<>(content.withPolicies()))
+        .build()
+        .toByteArray();
   }
 
   /** Decodes the concatenated data of a bucket's parts. */
@@ -74,7 +78,11 @@ public final class PolicyRecordCodec {
           each.getName().intern(),
           Collections.unmodifiableSortedMap(stringMap("namespace.labels", each.getLabelsList())));
     }
-    return new PolicySnapshotBucket.Content(policies, namespaces, pods(proto.getPodsList()));
+    return new PolicySnapshotBucket.Content(
+        policies,
+        namespaces,
+        pods(proto.getPodsList()),
+        Set.copyOf(proto.getNamespacesWithPoliciesList()));
   }
 
   /** Returns an upper bound of the bytes that a pod adds to a record. */
@@ -98,41 +106,27 @@ public final class PolicyRecordCodec {
   }
 
   static PolicyIndexProto index(PolicySnapshotIndex index) {
-    var proto =
-        PolicyIndexProto.newBuilder()
-            .setEnabled(index.enabled())
-            .setListsAllPods(index.listsAllPods())
-            .setPublishedAt(index.publishedAt());
-    index
-        .buckets()
-        .forEach((bucket, entry) ->
-            proto.addBuckets(
-                PolicyIndexEntryProto.newBuilder()
-                    .setBucket(bucket)
-                    .setParts(entry.parts())
-                    .setDigest(byteString(entry.digest()))));
-    return proto.build();
+    return PolicyIndexProto.newBuilder()
+        .setNamespace(index.namespace())
+        .setEnabled(index.enabled())
+        .setListsAllPods(index.listsAllPods())
+        .setPublishedAt(index.publishedAt())
+        .setDigest(byteString(index.digest()))
+        .build();
   }
 
   static Payload index(PolicyIndexProto proto) throws MalformedRecordException {
-    var buckets = new TreeMap<Integer, PolicySnapshotIndex.Entry>();
-    for (var each : proto.getBucketsList()) {
-      int bucket = number("index.bucket", each.getBucket(), 0, PolicySnapshotBucket.COUNT - 1);
-      int parts = number("index.parts", each.getParts(), 1, 0xffff);
-      var digest = bytes("index.digest", each.getDigest(), PolicySnapshotIndex.DIGEST_SIZE);
-      if (buckets.put(bucket, new PolicySnapshotIndex.Entry(parts, digest)) != null) {
-        throw new MalformedRecordException("index.buckets", "lists " + bucket + " twice");
-      }
-    }
     return new PolicySnapshotIndex(
+        text("index.namespace", proto.getNamespace()),
         proto.getEnabled(),
         proto.getListsAllPods(),
         count("index.published_at", proto.getPublishedAt()),
-        buckets);
+        bytes("index.digest", proto.getDigest(), PolicySnapshotIndex.DIGEST_SIZE));
   }
 
   static PolicyBucketProto bucket(PolicySnapshotBucket bucket) {
     return PolicyBucketProto.newBuilder()
+        .setNamespace(bucket.namespace())
         .setBucket(bucket.bucket())
         .setPart(bucket.part())
         .setData(byteString(bucket.data()))
@@ -141,6 +135,7 @@ public final class PolicyRecordCodec {
 
   static Payload bucket(PolicyBucketProto proto) throws MalformedRecordException {
     return new PolicySnapshotBucket(
+        text("bucket.namespace", proto.getNamespace()),
         number("bucket.bucket", proto.getBucket(), 0, PolicySnapshotBucket.COUNT - 1),
         number("bucket.part", proto.getPart(), 0, 0xffff),
         bytes(proto.getData()));

@@ -43,19 +43,17 @@ public final class PolicyRecordArbitraries {
   private PolicyRecordArbitraries() {}
 
   static Arbitrary<PolicySnapshotIndex> indexes() {
-    var entries =
-        combine(integers().between(1, 9), bytesOf(PolicySnapshotIndex.DIGEST_SIZE))
-            .as(PolicySnapshotIndex.Entry::new);
     return combine(
+ net.jqwik.api.Arbitraries.of("", "shop"),
             net.jqwik.api.Arbitraries.of(true, false),
             net.jqwik.api.Arbitraries.of(true, false),
             longs().greaterOrEqual(0),
-            sorted(integers().between(0, PolicySnapshotBucket.COUNT - 1), entries))
+            bytesOf(PolicySnapshotIndex.DIGEST_SIZE))
         .as(PolicySnapshotIndex::new);
   }
 
   static Arbitrary<PolicySnapshotBucket> buckets() {
-    return combine(
+    return combine(net.jqwik.api.Arbitraries.of("", "shop"),
             integers().between(0, PolicySnapshotBucket.COUNT - 1),
             integers().between(0, 9),
             contents().map(PolicyRecordCodec::encode).map(Bytes::of))
@@ -78,7 +76,7 @@ public final class PolicyRecordArbitraries {
     return combine(
             few(policies()).map(all -> byId(all, NetworkPolicy::id)),
             sorted(names(), sorted(names(), texts())),
-            pods())
+            pods(), names().set().ofMaxSize(3))
         .as(PolicySnapshotBucket.Content::new);
   }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
+import java.util.Set;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
@@ -120,11 +121,10 @@ final class WireExamples {
   }
 
   private static List<Payload> policyPayloads() {
-    var entry = new PolicySnapshotIndex.Entry(2, Bytes.ofHex("0c".repeat(16)));
     var addresses = new PodAddresses.Entry("shop/till-0", "uid-1", pod().addresses());
     return List.of(
-        new PolicySnapshotIndex(true, false, 1_798_000_000, new TreeMap<>(Map.of(3, entry))),
-        new PolicySnapshotBucket(3, 1, Bytes.ofHex("0102")),
+        new PolicySnapshotIndex("shop", true, false, 1_798_000_000, Bytes.ofHex("0c".repeat(16))),
+        new PolicySnapshotBucket("shop", 3, 1, Bytes.ofHex("0102")),
         new NodePods(new TreeMap<>(Map.of("shop/till-0", pod())), 1, 2),
         new PodAddresses(List.of(addresses), 1, 2, false));
   }
@@ -179,7 +179,7 @@ final class WireExamples {
     return new PolicySnapshotBucket.Content(
         policies.collect(Collectors.toMap(NetworkPolicy::id, policy -> policy)),
         Map.of("shop", pod().labels()),
-        Map.of("shop/till-0", pod()));
+        Map.of("shop/till-0", pod()), Set.of("shop"));
   }
 
   private static PodIdentity pod() {
@@ -248,8 +248,8 @@ final class WireExamples {
     var eight = Bytes.ofHex("f0f1f2f3f4f5f6f7");
     var listed = new GossipMessage.ListedRecord(hash, new RecordVersion(1, 7), hash);
     return Stream.of(
-        new GossipMessage.Summary(eight, Bytes.EMPTY, hash),
-        new GossipMessage.SummaryMatched(hash),
+        new GossipMessage.Summary(eight, Bytes.EMPTY, hash, false),
+        new GossipMessage.SummaryMatched(hash, false),
         new GossipMessage.ReplicatedScopeList(false, eight, null, eight, eight),
         new GossipMessage.BucketDigests(scope, 3, 2, Bytes.ofLongs(0, -1)),
         new GossipMessage.ScopeDigests(

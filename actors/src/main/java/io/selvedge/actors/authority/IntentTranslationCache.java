@@ -38,6 +38,10 @@ public final class IntentTranslationCache {
   final InvertedIndex<String, ServiceIntent> servicesByNode =
       new InvertedIndex<>(service -> service.podsByNode().keySet());
 
+  private final InvertedIndex<String, ServiceIntent> wholeServicesByNode =
+      new InvertedIndex<>(service -> service.podsByNode().keySet());
+
+  private PersistentSortedMap<String, NodeIntent> splitNodes = PersistentSortedMap.empty();
   private final MemoizingCache<ServiceCacheKey, ServiceSpec> specs = new MemoizingCache<>();
   private PersistentSortedMap<String, ServiceIntent> services = PersistentSortedMap.empty();
   private PersistentSortedMap<String, ServiceIntent> parts = PersistentSortedMap.empty();
@@ -82,12 +86,19 @@ public final class IntentTranslationCache {
   PersistentSortedMap<String, ServiceIntent> split(Intent intent) {
     var now = PersistentSortedMap.copyOf(intent.services());
     var next = parts;
-    for (var id : now.changedKeys(services)) {
+    var changed = new TreeSet<>(now.changedKeys(services));
+    var declared = PersistentSortedMap.copyOf(intent.nodes());
+    for (var node : declared.changedKeys(splitNodes)) {
+      if (isEdge(declared.get(node)) != isEdge(splitNodes.get(node))) {
+        changed.addAll(wholeServicesByNode.keys(now, node));
+      }
+    }
+    for (var id : changed) {
       var service = now.get(id);
       var own =
           service == null
               ? Map.<String, ServiceIntent>of()
-              : ServiceRecordSplitter.split(id, service);
+              : ServiceRecordSplitter.split(id, service, node -> isEdge(declared.get(node)));
       var names = new HashSet<>(own.keySet());
       names.add(id);
       names.addAll(
@@ -96,12 +107,17 @@ public final class IntentTranslationCache {
         if (parts.containsKey(name) != own.containsKey(name)) {
           specs.remove(name);
         }
-        next = next.with(name, own.get(name));
+        next = next.withIfDifferent(name, own.get(name));
       }
     }
     services = now;
+    splitNodes = declared;
     parts = next;
     return next;
+  }
+
+  private static boolean isEdge(@Nullable NodeIntent node) {
+    return node != null && node.roles().contains(NodeRole.EDGE);
   }
 
   IntentDigest digest(FabricIntent fabric, IntentSnapshot intent) {

@@ -219,10 +219,11 @@ final class IntentTranslationRun {
 
   private void routeService(String name) {
     var service = intent.services().get(name);
-    if (service == null) {
+    var spec = service == null ? null : cache.spec(name, service, this::subject);
+    if (spec == null || ServiceRecordSplitter.scope(name, spec) == null) {
       remove(EntityKind.SERVICE, name);
     } else {
-      declare(EntityKind.SERVICE, name, cache.spec(name, service, this::subject));
+      declare(EntityKind.SERVICE, name, spec);
     }
   }
 

@@ -36,6 +36,9 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
   /** The number of times that a change is computed while other senders change the entity. */
   private static final int MAX_ATTEMPTS = 4;
 
+  /** The most records whose digests fit into a message. A larger change needs several commits. */
+  private static final int MAX_COMMIT_RECORDS = 1_200;
+
   /**
    * The records that an entity should have.
    *
@@ -81,6 +84,13 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
               .toList();
       if (changed.isEmpty() && obsolete.isEmpty()) {
         return true;
+      }
+      if (changed.size() > MAX_COMMIT_RECORDS) {
+        var outcome =
+            commit(id, current.revision(), changed.subList(0, MAX_COMMIT_RECORDS), List.of());
+        attempt -= outcome.decided() > 0 ? 1 : 0;
+        problems.addAll(outcome.problems());
+        continue;
       }
       // A long list of obsolete records is withdrawn over several attempts.
       var withdrawn =

@@ -19,7 +19,6 @@ import io.selvedge.model.NodeRole;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
-import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ReplicationScope;
@@ -225,10 +224,12 @@ public final class PolicyReconciler {
     for (var bucket : packed.buckets().values()) {
       records.add(UnsignedRecord.of(bucket.scope(), bucket.subject(cluster), bucket));
     }
-    records.add(
-        UnsignedRecord.of(
-                PolicySnapshotIndex.SCOPE, PolicySnapshotIndex.subject(cluster), packed.index())
-            .stamped(packed.index().at(now.getEpochSecond())));
+    // The cluster's index comes last, because it lists the namespaces.
+    for (var index : packed.indexes().reversed().values()) {
+      records.add(
+          UnsignedRecord.of(index.scope(), index.subject(cluster), index)
+              .stamped(index.at(now.getEpochSecond())));
+    }
     return new DesiredRecords(records, _ -> false, Set.of());
   }
 
@@ -297,7 +298,8 @@ public final class PolicyReconciler {
       intent
           .policies()
           .forEach((id, policy) -> {
-            var content = new PolicySnapshotBucket.Content(Map.of(id, policy), Map.of(), Map.of());
+            var content =
+                new PolicySnapshotBucket.Content(Map.of(id, policy), Map.of(), Map.of(), Set.of());
             digests.put(policy.title(), Sha256.of(Bytes.of(PolicyRecordCodec.encode(content))));
           });
     }

@@ -8,7 +8,6 @@ import io.selvedge.actors.policy.PolicyDigests;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.replication.policy.PolicyRecordPacker;
-import io.selvedge.replication.record.DecodedRecord;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -81,12 +80,7 @@ final class PublishedPolicyMerger {
     // The records are read in pages, so they are read again if they changed in between.
     for (long revision = revision(); revision != publishedRevision; revision = revision()) {
       var records = IntentReconciler.published(entities, List.of(PolicyEntityIds.SNAPSHOT));
-      published =
-          PolicyRecordPacker.unpackPolicies(
-              records.stream()
-                  .flatMap(record -> record.decode().stream())
-                  .map(DecodedRecord::payload)
-                  .toList());
+      published = PolicyRecordPacker.unpackPolicies(records);
       publishedRevision = revision;
     }
     return published;

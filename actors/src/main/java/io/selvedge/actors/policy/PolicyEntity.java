@@ -22,6 +22,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordType;
@@ -149,6 +150,7 @@ public final class PolicyEntity
         .<Payload>map(decoded ->
             switch (decoded.payload()) {
               case PolicySnapshotBucket bucket -> bucket.emptied();
+              case PolicySnapshotIndex index -> index.emptied();
               case NodePods pods -> pods.emptied();
               default -> decoded.payload();
             })

@@ -97,19 +97,21 @@ public final class RecordOwnerResolver {
           ? PolicyEntityIds.podsOf(node)
           : PolicyEntityIds.SNAPSHOT;
     }
+    var service = ServiceRecordSplitter.of(slot.subject());
+    if (service != null && slot.type().equals(RecordType.SERVICE_SPEC)) {
+      return new EntityId(EntityKind.SERVICE, service);
+    }
     return switch (slot.scope()) {
       case ReplicationScope.OfNode(var node) -> new EntityId(EntityKind.NODE, node.toString());
       case ReplicationScope.OfCommunity(var name) -> new EntityId(EntityKind.COMMUNITY, name);
-      case ReplicationScope.OfService(var name) ->
-          new EntityId(
-              EntityKind.SERVICE,
-              Objects.requireNonNullElse(ServiceRecordSplitter.of(slot.subject()), name));
+      case ReplicationScope.OfService(var name) -> new EntityId(EntityKind.SERVICE, name);
       case ReplicationScope.Fabric() ->
           revoked(slot)
               .flatMap(holders)
               .map(node -> new EntityId(EntityKind.NODE, node.toString()))
               .orElse(new EntityId(EntityKind.FABRIC, cluster));
       case ReplicationScope.Site _,
+          ReplicationScope.OfNamespace _,
           ReplicationScope.ClusterSet _,
           ReplicationScope.OfMemberCluster _,
           ReplicationScope.OfExports _ ->

@@ -5,10 +5,10 @@ package io.selvedge.actors.resource;
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.publication.RecordBatchBuilder;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.Signer;
+import java.util.Objects;
 
 /**
  * The entity of one Kubernetes Service, identified by {@code namespace/name}. It publishes the
@@ -27,14 +27,13 @@ public final class ServiceEntity extends AbstractResourceEntity {
   RecordBatchBuilder publication(ResourceState state) {
     var publication = new RecordBatchBuilder(state.published(), signer, cluster, null);
     var subject = ServiceRecordSplitter.subject(cluster, name);
-    if (state instanceof ResourceState.Active desired) {
-      publication.publishShared(ReplicationScope.OfService.of(name), subject, desired.payload());
-    } else if (state.published().payload(RecordType.SERVICE_SPEC, subject)
-        instanceof ServiceSpec last) {
-      publication.publishShared(
-          ReplicationScope.OfService.of(name),
-          subject,
-          ServiceSpec.tombstone(last.namespace(), last.name()));
+    var last = state.published().record(RecordType.SERVICE_SPEC, subject);
+    if (state instanceof ResourceState.Active(_, ServiceSpec spec, _)) {
+      var scope = Objects.requireNonNull(ServiceRecordSplitter.scope(name, spec));
+      publication.publishShared(scope, subject, spec);
+    } else if (last != null && last.decodePayload() instanceof ServiceSpec spec) {
+      var tombstone = ServiceSpec.tombstone(spec.namespace(), spec.name());
+      publication.publishShared(last.scope(), subject, tombstone);
     }
     return publication;
   }

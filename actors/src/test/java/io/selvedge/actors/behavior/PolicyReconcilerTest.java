@@ -2,6 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
+import org.junit.jupiter.api.Assertions;
+import java.util.HashMap;
+import io.selvedge.model.Bytes;
+import java.util.Comparator;
+import java.util.TreeSet;
+import io.selvedge.wire.PolicyRecordCodec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -80,6 +86,8 @@ class PolicyReconcilerTest {
     assertThat(records.stream().map(record -> record.slot().type()))
         .containsExactly(
             RecordType.POLICY_BUCKET,
+            RecordType.POLICY_BUCKET,
+            RecordType.POLICY_INDEX,
             RecordType.POLICY_INDEX,
             RecordType.NODE_PODS,
             RecordType.NODE_PODS,
@@ -140,6 +148,7 @@ class PolicyReconcilerTest {
     assertThat(
             SignedRecordFilters.payloads(
                 apply(intent(2, "a", CLOUD, "x")), PolicySnapshotIndex.class))
+        .filteredOn(index -> index.namespace().equals("shop"))
         .hasSize(1);
     var last = desired(FABRIC, intent(2, "a", CLOUD, "last"));
     var deferred = reconciler.reconcilePolicies(last, false, now).retryAfter();
@@ -185,7 +194,7 @@ class PolicyReconcilerTest {
             }
             var outcome = entities.send(envelope);
             if (commands >= 2) {
-              completeIndex();
+              completeSnapshot();
             }
             return outcome;
           }
@@ -206,13 +215,13 @@ class PolicyReconcilerTest {
   @Test
   void repairsTheSnapshotOfALaggingSenderWithinAMinute() throws Exception {
     apply(intent(2, "a", EDGE, "web"));
-    var expected = completeIndex().buckets();
+    var expected = completeSnapshot();
     apply(reconciler(entities), FABRIC, intent(1, "old", EDGE, "old"));
     now = now.plusSeconds(60);
 
     apply(intent(2, "a", EDGE, "web"));
 
-    assertThat(completeIndex().buckets()).isEqualTo(expected);
+    assertThat(completeSnapshot()).isEqualTo(expected);
   }
 
   @Test
@@ -248,13 +257,11 @@ class PolicyReconcilerTest {
     apply(
         new PolicyIntent(
             true, true, directory.policies(), new TreeMap<>(), directory.podsByNode(), false));
-    assertThat(completeIndex().buckets()).hasSize(1);
+    assertThat(completeSnapshot()).hasSize(1);
 
     apply(directory);
 
-    assertThat(completeIndex().buckets())
-        .containsKey(PolicySnapshotBucket.bucketOf("shop/web"))
-        .hasSize(2);
+assertThat(completeSnapshot()).contains("shop/web").hasSize(2);
   }
 
   /** Reconciles a number of policies while changes are unconfirmed, and returns the result. */
@@ -264,8 +271,7 @@ class PolicyReconcilerTest {
     sender.reconcile(desired);
     sender.reconcilePolicies(desired, false, Set.of(unconfirmed), now);
     return Objects.requireNonNull(
-        PolicyRecordPacker.unpackPolicies(
-            SignedRecordFilters.payloads(sender.publishedPolicies(), Payload.class)));
+        PolicyRecordPacker.unpackPolicies(sender.publishedPolicies()));
   }
 
   @Test
@@ -331,7 +337,7 @@ class PolicyReconcilerTest {
       restarted.recoverRecords(stored);
       apply(restarted, FABRIC, intent(2, "c", EDGE, "cache"));
 
-      assertThat(completeIndex().buckets()).hasSize(2);
+      assertThat(completeSnapshot()).hasSize(2);
       assertThat(SignedRecordFilters.newest(signed)).containsAll(restarted.publishedPolicies());
       assertThat(stored).doesNotContainAnyElementsOf(restarted.publishedPolicies());
       assertThat(authority.directory().orElseThrow().resources()).isEmpty();
@@ -412,27 +418,38 @@ class PolicyReconcilerTest {
     }
   }
 
-  /** Returns the newest index, after checking that the newest buckets match it. */
   private PolicySnapshotIndex completeIndex() {
+    completeSnapshot();
+    return SignedRecordFilters.payloads(newest(), PolicySnapshotIndex.class).stream()
+        .filter(index -> index.namespace().isEmpty())
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private List<SignedRecord> newest() {
     var all = new ArrayList<>(signed);
     all.addAll(signedSince(0));
-    var newest = SignedRecordFilters.newest(all);
-    var index = SignedRecordFilters.payloads(newest, PolicySnapshotIndex.class).getFirst();
-    var parts = new TreeMap<String, PolicySnapshotBucket>();
-    SignedRecordFilters.payloads(newest, PolicySnapshotBucket.class)
-        .forEach(bucket -> parts.put(bucket.name(), bucket));
-    index
-        .buckets()
-        .forEach((number, entry) -> {
-          var content = new ByteArrayOutputStream();
-          for (int part = 0; part < entry.parts(); part++) {
-            content.writeBytes(
-                Objects.requireNonNull(parts.get(number + "." + part)).data().toArray());
-          }
-          assertThat(PolicySnapshotIndex.Entry.of(entry.parts(), content.toByteArray()))
-              .isEqualTo(entry);
-        });
-    return index;
+    return SignedRecordFilters.newest(all);
+  }
+
+  /** Returns the objects of the newest snapshots, after checking that they are complete. */
+  private Set<String> completeSnapshot() {
+    var buckets = SignedRecordFilters.payloads(newest(), PolicySnapshotBucket.class);
+    for (var index : SignedRecordFilters.payloads(newest(), PolicySnapshotIndex.class)) {
+      var own = buckets.stream().filter(each -> each.namespace().equals(index.namespace()));
+      assertThat(PolicySnapshotIndex.digestOf(own.map(PolicySnapshotBucket::digest))).isEqualTo(index.digest());
+    }
+    var data = new HashMap<String, Bytes>();
+    buckets.stream()
+        .sorted(Comparator.comparingInt(PolicySnapshotBucket::part))
+        .forEach(each -> data.merge(each.namespace() + each.bucket(), each.data(), (a, b) -> Bytes.concat(List.of(a, b))));
+    var ids = new TreeSet<String>();
+    for (var each : data.values()) {
+      var content = Assertions.assertDoesNotThrow(() -> PolicyRecordCodec.decode(each.toArray()));
+      ids.addAll(content.policies().keySet());
+      ids.addAll(content.pods().keySet());
+    }
+    return ids;
   }
 
   private List<SignedRecord> apply(PolicyIntent intent) throws Exception {

@@ -101,7 +101,7 @@ public final class EventExamples {
 
   /** Returns the events of policy entities, which are not all audited, unlike {@link #events}. */
   static List<PolicyEntityEvent> policyEvents() {
-    var bucket = new PolicySnapshotBucket(7, 0, Bytes.ofHex("0a0b"));
+    var bucket = new PolicySnapshotBucket("", 7, 0, Bytes.ofHex("0a0b"));
     var subject = bucket.subject("beijing");
     var unsigned = UnsignedRecord.of(bucket.scope(), subject, bucket);
     var record = record(subject, bucket.scope(), bucket);
@@ -118,11 +118,9 @@ public final class EventExamples {
 
   /** Returns a snapshot of a policy entity with a published and a staged record. */
   static PolicyEntityState policyState() {
-    var entry = new PolicySnapshotIndex.Entry(1, Bytes.ofLongs(1, 2));
-    var index =
-        new PolicySnapshotIndex(true, true, AT.getEpochSecond(), new TreeMap<>(Map.of(7, entry)));
-    var record = record(PolicySnapshotIndex.subject("beijing"), PolicySnapshotIndex.SCOPE, index);
-    var bucket = new PolicySnapshotBucket(7, 0, Bytes.ofHex("0a0b"));
+    var index = new PolicySnapshotIndex("shop", true, true, AT.getEpochSecond(), Bytes.ofLongs(1, 2));
+    var record = record(index.subject("beijing"), index.scope(), index);
+    var bucket = new PolicySnapshotBucket("", 7, 0, Bytes.ofHex("0a0b"));
     var staged = UnsignedRecord.of(bucket.scope(), bucket.subject("beijing"), bucket);
     return new PolicyEntityState(
         3,

@@ -66,8 +66,11 @@ final class EagerRecordPusher {
       return;
     }
     var entry = RecordIndexEntriesForKey.of(RecordIndexEntry.of(record));
-    effects
-        .targets(index.scope(), urgent, () -> targets(index, urgent, from, effects))
+    // The cloud sends Services, policies and pods to every site that it reaches.
+    boolean leftToCloud = from != null && !record.type().isInView() && neighbourhood.hasCloud();
+    effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects)).stream()
+        .filter(each ->
+            !leftToCloud || !each.hasCloud() || each.info().site().equals(neighbourhood.site()))
         .forEach(target -> neighbourhood.offer(target, index, entry));
     if (urgent && replicated.all()) {
       recent.addLast(new Revocation(index.scope(), entry, effects.now));

@@ -17,7 +17,9 @@ import io.selvedge.wire.GossipMessage.ListedRecord;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -51,10 +53,15 @@ final class GossipAntiEntropy {
   /** The maximum number of exchanges per tick on a node that does not replicate all scopes. */
   private static final int EXCHANGES_MAX = 3;
 
+  /** The longest time for which an edge defers new policies until a comparison confirms them. */
+  private static final int MAX_POLICY_WAIT_TICKS = 20;
+
   private final IndexedRecordSet records;
   private final ReplicationScopeTracker replicated;
   private final GossipNeighbours neighbourhood;
   private final RejectedRecords rejected;
+  private final Set<GossipNeighbour> policySenders = new HashSet<>();
+  private long policiesDue;
   private long exchangesTick = -1;
   private int exchanges;
   private boolean confirmed = true;
@@ -78,6 +85,25 @@ final class GossipAntiEntropy {
     return confirmed && !neighbourhood.differs();
   }
 
+  /**
+   * Starts a comparison with a neighbour that has sent policies. The snapshots of the cluster and
+   * of the namespaces belong together only once this node has all that the neighbour has.
+   */
+  void onPoliciesReceived(GossipNeighbour from, GossipEffects effects) {
+    if (policySenders.isEmpty()) {
+      policiesDue = effects.tick + MAX_POLICY_WAIT_TICKS;
+    }
+    if (policySenders.add(from) || from.tryReply(effects.tick)) {
+      neighbourhood.scheduleConfirmation(List.of(from));
+      sendSummary(from, effects);
+    }
+  }
+
+  boolean awaitsPolicies(long tick) {
+    policySenders.removeIf(_ -> tick >= policiesDue);
+    return !policySenders.isEmpty();
+  }
+
   void markUnconfirmed() {
     confirmed = false;
   }
@@ -95,7 +121,9 @@ final class GossipAntiEntropy {
   }
 
   private void sendSummary(GossipNeighbour to, Bytes digest, GossipEffects effects) {
-    var summary = new GossipMessage.Summary(replicated.digest(), to.scopesDigest(), digest);
+    var summary =
+        new GossipMessage.Summary(
+            replicated.digest(), to.scopesDigest(), digest, neighbourhood.hasCloud());
     if (neighbourhood.send(to, summary, effects)) {
       to.setOpenSummary(effects.tick);
     }
@@ -114,6 +142,7 @@ final class GossipAntiEntropy {
   }
 
   void receive(GossipNeighbour from, GossipMessage.Summary summary, GossipEffects effects) {
+    from.setHasCloud(summary.hasCloud());
     boolean knowsUs = summary.known().equals(replicated.digest());
     if (!knowsUs && from.tryAnnounce(effects.tick)) {
       announce(from, null, null, effects);
@@ -127,7 +156,10 @@ final class GossipAntiEntropy {
       boolean equal = summary.digest().equals(digest(from));
       recordComparison(from, equal);
       if (equal) {
-        neighbourhood.send(from, new GossipMessage.SummaryMatched(summary.digest()), effects);
+        neighbourhood.send(
+            from,
+            new GossipMessage.SummaryMatched(summary.digest(), neighbourhood.hasCloud()),
+            effects);
       } else if (!shouldYield(from, summary, effects)
           && affordable
           && !neighbourhood.awaitsTurn(from)
@@ -139,6 +171,7 @@ final class GossipAntiEntropy {
 
   void receive(GossipNeighbour from, GossipMessage.SummaryMatched agreed) {
     from.setOpenSummary(-1);
+    from.setHasCloud(agreed.hasCloud());
     if (agreed.digest().equals(digest(from))) {
       recordComparison(from, true);
     }
@@ -494,6 +527,7 @@ final class GossipAntiEntropy {
   private void recordComparison(GossipNeighbour peer, boolean equal) {
     if (equal) {
       confirmed = true;
+      policySenders.remove(peer);
       replicated.caughtUp(peer::covers);
     }
     neighbourhood.recordComparison(peer, equal);

@@ -54,6 +54,7 @@ final class GossipNeighbour {
   private boolean all;
   private ReplicationScopeHashSet announced = ReplicationScopeHashSet.NONE;
   private @Nullable Instant lastSeen;
+  private boolean hasCloud;
   private int unanswered;
   private long nextPollTick;
   private int pollsWithoutAgreement;
@@ -174,6 +175,15 @@ final class GossipNeighbour {
     all = interests.all();
     announced = all ? ReplicationScopeHashSet.NONE : after;
     return true;
+  }
+
+  /** Returns whether the neighbour has last said that it receives records from a cloud node. */
+  boolean hasCloud() {
+    return hasCloud;
+  }
+
+  void setHasCloud(boolean connected) {
+    hasCloud = connected;
   }
 
   void markSeen(Instant now) {

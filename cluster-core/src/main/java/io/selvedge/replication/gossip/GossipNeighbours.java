@@ -97,6 +97,7 @@ final class GossipNeighbours {
   private String site = "";
   private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
   private long lastChangeTick;
+  private boolean hasCloud;
 
   /** Whether the total send budget has run out, and the waiting records are not yet sent. */
   private boolean backlogged;
@@ -197,10 +198,12 @@ final class GossipNeighbours {
         replicated.all() ? MAX_UNCONFIRMED_POLLS_CLOUD : MAX_UNCONFIRMED_POLLS,
         selected,
         effects);
-    if (revision() != lastRevision || differs()) {
-      lastRevision = revision();
+    updateHasCloud(effects.now);
+    // A cloud node confirms what it pushes, so its edges need not poll each other.
+    if ((revision() != lastRevision && !hasCloud) || differs()) {
       lastChangeTick = effects.tick;
     }
+    lastRevision = revision();
     if (effects.tick % RANDOM_POLL_TICKS != 0) {
       return selected;
     }
@@ -225,6 +228,25 @@ final class GossipNeighbours {
       }
     }
     return selected;
+  }
+
+  /** Returns whether this node is an edge to which a cloud node has recently sent a message. */
+  boolean hasCloud() {
+    return hasCloud;
+  }
+
+  private void updateHasCloud(Instant now) {
+    var since = now.minus(CLOUD_POLL_INTERVAL).minus(ACTIVE_CLOUD_POLL_INTERVAL);
+    boolean before = hasCloud;
+    hasCloud =
+        !replicated.all()
+            && all.stream()
+                .filter(this::isCloudOfEdge)
+                .map(GossipNeighbour::lastSeen)
+                .anyMatch(seen -> seen != null && seen.isAfter(since));
+    if (hasCloud != before) {
+      scheduleConfirmation(all.stream().filter(each -> !isCloudOfEdge(each)).toList());
+    }
   }
 
   private void selectRandom(int count, Set<GossipNeighbour> selected, GossipEffects effects) {

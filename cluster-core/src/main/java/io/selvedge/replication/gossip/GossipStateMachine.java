@@ -242,6 +242,11 @@ public final class GossipStateMachine {
     return neighbourhood.isIdle(ticks);
   }
 
+  /** Returns whether further records of a change of the policies may be on their way. */
+  public boolean awaitsPolicies() {
+    return antiEntropy.awaitsPolicies(ticks);
+  }
+
   /** Polls a few neighbours, from the next tick until they reply. */
   public void pollSoon() {
     neighbourhood.pollSoon();
@@ -349,6 +354,12 @@ public final class GossipStateMachine {
     }
     if (message instanceof GossipMessage.Push(var pushed)) {
       pushed.forEach(bytes -> receiveRecord(bytes, from, neighbour, effects));
+      if (neighbour != null
+          && !replicated.all()
+          && effects.stored.stream()
+              .anyMatch(each -> each.type().isPolicy() && !each.scope().isInView())) {
+        antiEntropy.onPoliciesReceived(neighbour, effects);
+      }
     } else if (neighbour == null) {
       effects.reject(
           from,

@@ -241,7 +241,7 @@ public final class IndexedRecordSet {
 
   /** Returns the decoded records of one scope, without those for network policies. */
   public List<DecodedRecord> decodedForView(ReplicationScope scope) {
-    return decoded(scope, type -> !type.isPolicy());
+    return decoded(scope, RecordType::isInView);
   }
 
   private List<DecodedRecord> decoded(ReplicationScope scope, Predicate<RecordType> types) {

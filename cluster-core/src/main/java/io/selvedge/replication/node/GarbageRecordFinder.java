@@ -27,7 +27,10 @@ final class GarbageRecordFinder {
     for (var usage : stored.usages()) {
       if (view.isRevoked(usage.writer())) {
         stored.recordsOf(usage.writer()).stream()
-            .filter(record -> record.scope().isServiceShard() && view.isGarbage(record))
+            .filter(record ->
+                !record.scope().isInView()
+                    && !record.scope().spansClusters()
+                    && view.isGarbage(record))
             .forEach(garbage::add);
       }
     }

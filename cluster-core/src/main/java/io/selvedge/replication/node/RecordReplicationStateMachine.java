@@ -24,6 +24,8 @@ import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.service.TrustedServiceReader;
+import io.selvedge.replication.trust.RecordReadPermissions;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
@@ -118,7 +120,7 @@ public final class RecordReplicationStateMachine {
     Consumer<String> onMalformed =
         problem ->
             effects.reject(self.subject().toString(), GossipRejectionReason.MALFORMED, problem);
-    this.policies = new TrustedPolicyReader(self.subject().cluster(), onMalformed);
+    this.policies = new TrustedPolicyReader(self.subject(), onMalformed);
     this.podAddresses = new PodAddressPublisher(own, self, onMalformed);
     this.announcements = new LanAnnouncementFilter(self.subject(), this::isNew, effects);
     this.clusterSet =
@@ -208,10 +210,7 @@ public final class RecordReplicationStateMachine {
    */
   public List<ReplicationEffect> start(
       Collection<SignedRecord> enrollment, Instant now, RandomGenerator random) {
-    gossip(
-        new GossipStateMachine.SubscriptionsChanged(view.subscriptions(self.subject())),
-        now,
-        random);
+    gossip(new GossipStateMachine.SubscriptionsChanged(subscriptions()), now, random);
     gossip(
         new GossipStateMachine.GarbageRecordsFound(
             GarbageRecordFinder.all(records(), view), this::isGarbage),
@@ -288,7 +287,7 @@ public final class RecordReplicationStateMachine {
     if (!changed.isEmpty()) {
       updateView(now, random);
     }
-    readPolicies();
+    readPolicies(now, random);
     clusterSet.readExports(now, random);
     // Services are not read in start(), because that would delay tunnel setup.
     var served = services.read(records(), view.trust());
@@ -314,8 +313,33 @@ public final class RecordReplicationStateMachine {
     clusterSet.addFromTrustedSource(records, now, random);
   }
 
-  private void readPolicies() {
-    var updated = policies.read(records(), view);
+  private ReplicationSubscriptions subscriptions() {
+    var fromView = view.subscriptions(self.subject());
+    var scopes = new TreeSet<>(fromView.scopes());
+    policies
+        .namespaces(records())
+        .forEach(name -> scopes.add(new ReplicationScope.OfNamespace(name)));
+    return new ReplicationSubscriptions(fromView.all(), scopes);
+  }
+
+  private RecordReadPermissions acl(RecordSubjectId node) {
+    var granted = view.scopeAcl(node);
+    return granted.all() || !view.scopeAcl(self.subject()).all()
+        ? granted
+        : new RecordReadPermissions(
+            false,
+            scope ->
+                granted.covers(scope)
+                    && (!(scope instanceof ReplicationScope.OfNamespace(var name))
+                        || policies.mayRead(node, name, view)));
+  }
+
+  private void readPolicies(Instant now, RandomGenerator random) {
+    var namespaces = policies.namespaces(records());
+    var updated = policies.read(records(), view, !gossip.awaitsPolicies());
+    if (!namespaces.equals(policies.namespaces(records()))) {
+      gossip(new GossipStateMachine.SubscriptionsChanged(subscriptions()), now, random);
+    }
     var unsaved = policies.drainUnsaved();
     // Saving comes second, so that its disk write does not delay the enforcement. But if newer
     // records have replaced a part, a crash in between would restore older policies.
@@ -540,11 +564,11 @@ public final class RecordReplicationStateMachine {
       if (record.writer().equals(self.signer().key())) {
         podAddresses.invalidate(); // it may be a record from before the disk was lost
       }
-    } else if (record.scope().isServiceShard()) {
+    } else if (record.scope().isServiceShard() || record.type().equals(RecordType.SERVICE_SPEC)) {
       services.markChanged(record);
     } else if (record.scope() instanceof ReplicationScope.OfExports) {
       clusterSet.markExportChanged(record);
-    } else {
+    } else if (record.scope().isInView()) {
       changed.add(record.scope());
     }
   }
@@ -562,7 +586,7 @@ public final class RecordReplicationStateMachine {
         records()
             .matching(
                 new ReplicationScope.OfNode(self.subject()),
-                entry -> !new RecordType(entry.type()).isPolicy());
+                entry -> new RecordType(entry.type()).isInView());
     var announcement = LanAnnouncementCodec.of(ownScope, view);
     if (announcement != null) {
       effects.add(new ReplicationEffect.AnnounceOnLan(announcement));
@@ -583,16 +607,13 @@ public final class RecordReplicationStateMachine {
       changed.clear();
       view = view.update(stored);
       ownRecordsDirty = true;
-      gossip(
-          new GossipStateMachine.SubscriptionsChanged(view.subscriptions(self.subject())),
-          now,
-          random);
+      gossip(new GossipStateMachine.SubscriptionsChanged(subscriptions()), now, random);
       deleteGarbage(
           GarbageRecordFinder.since(before, stored.keySet(), records(), view), now, random);
       clusterSet.update(now, random);
     }
     gossip(new GossipStateMachine.QuotasChanged(this::quota), now, random);
-    gossip(new GossipStateMachine.AclsChanged(view::scopeAcl), now, random);
+    gossip(new GossipStateMachine.AclsChanged(this::acl), now, random);
     if (neighbours.live().isEmpty()
         || view.grants().changedKeys(initial.grants()).stream()
             .anyMatch(this::isNeighbourInfoStale)) {

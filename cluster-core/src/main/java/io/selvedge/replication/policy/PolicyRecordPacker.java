@@ -3,35 +3,36 @@
 package io.selvedge.replication.policy;
 
 import io.selvedge.model.Bytes;
-import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
-import io.selvedge.model.Payload;
-import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.PolicySnapshotBucket;
+import io.selvedge.model.PolicySnapshotBucket.Content;
 import io.selvedge.model.PolicySnapshotIndex;
-import io.selvedge.wire.MalformedRecordException;
+import io.selvedge.replication.index.IndexedRecordSet;
+import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.PolicyRecordCodec;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Packs the policy intent into record payloads. The result depends only on the arguments. An
  * instance caches its last result, so that it evaluates only the selectors and pods that changed
- * and encodes only their buckets. Not thread-safe.
+ * and encodes only the buckets that changed. Not thread-safe.
  */
 public final class PolicyRecordPacker {
   /** The maximum size of the data in one record, which leaves room for the longest header. */
@@ -40,123 +41,120 @@ public final class PolicyRecordPacker {
   /** The ratio of capacity to content from which the pods of a node get no further parts. */
   private static final int MAX_SPARSENESS = 4;
 
-  private PersistentSortedMap<String, NetworkPolicy> policies = PersistentSortedMap.empty();
-  private PersistentSortedMap<String, SortedMap<String, String>> namespaces =
-      PersistentSortedMap.empty();
-  private PersistentSortedMap<String, PodIdentity> pods = PersistentSortedMap.empty();
-  private final SortedMap<Integer, PolicySnapshotIndex.Entry> entries = new TreeMap<>();
-  private final SortedMap<String, PolicySnapshotBucket> buckets = new TreeMap<>();
-  private final PolicyRelevantPodFilter peers = new PolicyRelevantPodFilter();
+  /** The number of objects up to which a namespace has only one bucket. */
+  private static final int SMALL_NAMESPACE = 16;
+
+  private final PolicyRelevantPodFilter allPeers = new PolicyRelevantPodFilter();
+  private final PolicyRelevantPodFilter sharedPeers = new PolicyRelevantPodFilter();
+  private Map<String, Map<Integer, Bucket>> packed = Map.of();
 
   /**
-   * The payloads of a policy snapshot.
+   * The payloads of the policy snapshots.
    *
-   * @param index the index, with 0 as its time of publication
+   * @param indexes the indexes by namespace, with 0 as their time of publication
    * @param buckets the parts of the buckets that are not empty, by {@link
    *     PolicySnapshotBucket#name}
    */
   public record PackedSnapshot(
-      PolicySnapshotIndex index, SortedMap<String, PolicySnapshotBucket> buckets) {}
+      SortedMap<String, PolicySnapshotIndex> indexes,
+      SortedMap<String, PolicySnapshotBucket> buckets) {}
+
+  private record Bucket(Content content, List<PolicySnapshotBucket> parts, Bytes digest) {}
+
+  /** The objects of one bucket while they are collected. */
+  private static final class Draft {
+    final Map<String, NetworkPolicy> policies = new HashMap<>();
+    final Map<String, SortedMap<String, String>> namespaces = new HashMap<>();
+    final Map<String, PodIdentity> pods = new HashMap<>();
+    final Set<String> withPolicies = new HashSet<>();
+  }
 
   /**
-   * Returns the snapshot for an intent. It has no buckets if enforcement is disabled.
+   * Returns a snapshot for each namespace that has policies, with the cloud pods that only these
+   * policies select. The cluster's snapshot has all other objects, or none if enforcement is off.
    *
    * @param cloudNodes the names of the nodes that are not edges
    */
   public PackedSnapshot pack(PolicyIntent intent, Set<String> cloudNodes) {
     var source = intent.enabled() ? intent : PolicyIntent.EMPTY;
-    var dirty = new TreeSet<Integer>();
-    policies = update(policies, source.policies(), dirty);
-    namespaces = update(namespaces, source.namespaces(), dirty);
-    pods = update(pods, peers.select(source, cloudNodes), dirty);
-    var policyBuckets = inBuckets(policies, dirty);
-    var namespaceBuckets = inBuckets(namespaces, dirty);
-    var podBuckets = inBuckets(pods, dirty);
-    for (int number : dirty) {
-      encode(
-          number,
-          new PolicySnapshotBucket.Content(
-              policyBuckets.getOrDefault(number, Map.of()),
-              namespaceBuckets.getOrDefault(number, Map.of()),
-              podBuckets.getOrDefault(number, Map.of())));
+    var sizes = new HashMap<>(Map.of("", Integer.MAX_VALUE / 2));
+    source.policies().values().forEach(each -> sizes.merge(each.namespace(), 1, Integer::sum));
+    var shared = sharedPeers.select(source, cloudNodes, /* ownNamespace= */ false);
+    var pods = allPeers.select(source, cloudNodes, /* ownNamespace= */ true);
+    Function<PodIdentity, String> home =
+        pod ->
+            shared.containsKey(pod.id()) || !sizes.containsKey(pod.namespace())
+                ? ""
+                : pod.namespace();
+    pods.values().forEach(pod -> sizes.merge(home.apply(pod), 1, Integer::sum));
+
+    var drafts = new HashMap<String, Map<Integer, Draft>>(Map.of("", new HashMap<>()));
+    BiFunction<String, String, Draft> draft =
+        (namespace, key) ->
+            drafts
+                .computeIfAbsent(namespace, _ -> new HashMap<>())
+                .computeIfAbsent(
+                    sizes.getOrDefault(namespace, 0) > SMALL_NAMESPACE
+                        ? PolicySnapshotBucket.bucketOf(key)
+                        : 0,
+                    _ -> new Draft());
+    source
+        .policies()
+        .forEach((id, each) -> draft.apply(each.namespace(), id).policies.put(id, each));
+    source.namespaces().forEach((name, each) -> draft.apply("", name).namespaces.put(name, each));
+    pods.forEach((id, pod) -> draft.apply(home.apply(pod), id).pods.put(id, pod));
+    sizes.keySet().stream()
+        .filter(name -> !name.isEmpty())
+        .forEach(name -> draft.apply("", name).withPolicies.add(name));
+
+    var result = new PackedSnapshot(new TreeMap<>(), new TreeMap<>());
+    var next = new HashMap<String, Map<Integer, Bucket>>();
+    drafts.forEach((namespace, all) -> {
+      var buckets = next.computeIfAbsent(namespace, _ -> new HashMap<>());
+      all.forEach((number, each) -> buckets.put(number, encode(namespace, number, each)));
+      buckets.values().stream()
+          .flatMap(each -> each.parts().stream())
+          .forEach(part -> result.buckets().put(part.name(), part));
+      var digest = PolicySnapshotIndex.digestOf(buckets.values().stream().map(Bucket::digest));
+      result
+          .indexes()
+          .put(
+              namespace,
+              new PolicySnapshotIndex(
+                  namespace, intent.enabled(), intent.listsAllPods(), 0, digest));
+    });
+    packed = next;
+    return result;
+  }
+
+  private Bucket encode(String namespace, int number, Draft draft) {
+    var content = new Content(draft.policies, draft.namespaces, draft.pods, draft.withPolicies);
+    var known = packed.getOrDefault(namespace, Map.of()).get(number);
+    if (known != null && known.content().equals(content)) {
+      return known;
     }
-    return new PackedSnapshot(
-        new PolicySnapshotIndex(intent.enabled(), intent.listsAllPods(), 0, entries),
-        ImmutableCopies.sortedMap(buckets));
+    byte[] data = PolicyRecordCodec.encode(content);
+    var parts = new ArrayList<PolicySnapshotBucket>();
+    for (int at = 0; at < data.length; at += PART_BYTES) {
+      var slice = Bytes.of(Arrays.copyOfRange(data, at, Math.min(data.length, at + PART_BYTES)));
+      parts.add(new PolicySnapshotBucket(namespace, number, parts.size(), slice));
+    }
+    var digest = PolicySnapshotIndex.digestOf(parts.stream().map(PolicySnapshotBucket::digest));
+    return new Bucket(content, parts, digest);
   }
 
   /**
-   * Returns the policies in the payloads of a snapshot, by ID. Returns null if the snapshot is
-   * incomplete, malformed or disabled.
+   * Returns the policies in the records of one authority, by ID. Returns null if a snapshot is
+   * incomplete or malformed, or if enforcement is disabled.
    */
-  public static @Nullable Map<String, NetworkPolicy> unpackPolicies(List<Payload> payloads) {
-    PolicySnapshotIndex index = null;
-    var parts = new HashMap<String, Bytes>();
-    for (var payload : payloads) {
-      if (payload instanceof PolicySnapshotIndex found) {
-        index = found;
-      } else if (payload instanceof PolicySnapshotBucket bucket) {
-        parts.put(bucket.name(), bucket.data());
-      }
-    }
-    if (index == null || !index.enabled()) {
-      return null;
-    }
-    var policies = new HashMap<String, NetworkPolicy>();
-    for (var bucket : index.buckets().entrySet()) {
-      var entry = bucket.getValue();
-      var pieces = new ArrayList<Bytes>();
-      for (int part = 0; part < entry.parts(); part++) {
-        var name = new PolicySnapshotBucket(bucket.getKey(), part, Bytes.EMPTY).name();
-        pieces.add(parts.getOrDefault(name, Bytes.EMPTY));
-      }
-      var data = Bytes.concat(pieces).toArray();
-      if (!PolicySnapshotIndex.Entry.of(entry.parts(), data).equals(entry)) {
-        return null;
-      }
-      try {
-        policies.putAll(PolicyRecordCodec.decode(data).policies());
-      } catch (MalformedRecordException _) {
-        return null;
-      }
-    }
-    return policies;
-  }
-
-  private static <V> PersistentSortedMap<String, V> update(
-      PersistentSortedMap<String, V> before, Map<String, V> desired, Set<Integer> dirty) {
-    var after = PersistentSortedMap.copyOf(desired);
-    after.changedKeys(before).forEach(key -> dirty.add(PolicySnapshotBucket.bucketOf(key)));
-    return after;
-  }
-
-  /** Returns the entries of the given buckets, by the number of their bucket. */
-  private static <V> Map<Integer, Map<String, V>> inBuckets(
-      Map<String, V> all, Set<Integer> numbers) {
-    var buckets = new HashMap<Integer, Map<String, V>>();
-    all.forEach((key, value) -> {
-      int number = PolicySnapshotBucket.bucketOf(key);
-      if (numbers.contains(number)) {
-        buckets.computeIfAbsent(number, _ -> new HashMap<>()).put(key, value);
-      }
-    });
-    return buckets;
-  }
-
-  private void encode(int number, PolicySnapshotBucket.Content content) {
-    entries.remove(number);
-    buckets.subMap(number + ".", number + "/").clear();
-    byte[] data = PolicyRecordCodec.encode(content);
-    int parts = Math.ceilDiv(data.length, PART_BYTES);
-    for (int part = 0; part < parts; part++) {
-      int end = Math.min(data.length, (part + 1) * PART_BYTES);
-      var slice = Bytes.of(Arrays.copyOfRange(data, part * PART_BYTES, end));
-      var bucket = new PolicySnapshotBucket(number, part, slice);
-      buckets.put(bucket.name(), bucket);
-    }
-    if (parts > 0) {
-      entries.put(number, PolicySnapshotIndex.Entry.of(parts, data));
-    }
+  public static @Nullable Map<String, NetworkPolicy> unpackPolicies(List<SignedRecord> records) {
+    var reader = new PolicySnapshotReader(_ -> {});
+    var writers = records.stream().map(SignedRecord::writer).distinct().toList();
+    reader.read(new IndexedRecordSet(records), writers);
+    var snapshot = reader.snapshot();
+    return snapshot != null && snapshot.enabled() && snapshot.missing().isEmpty()
+        ? snapshot.policies()
+        : null;
   }
 
   /**

@@ -31,14 +31,24 @@ final class PolicyRelevantPodFilter {
   private record CachedPodMatch(
       PodIdentity pod, @Nullable Map<String, String> namespace, @Nullable PodSelector match) {}
 
-  Map<String, PodIdentity> select(PolicyIntent intent, Set<String> cloudNodes) {
+  /**
+   * Returns the selected pods by ID.
+   *
+   * @param ownNamespace whether to include the selectors that match only their policy's namespace
+   */
+  Map<String, PodIdentity> select(
+      PolicyIntent intent, Set<String> cloudNodes, boolean ownNamespace) {
     var current = new HashSet<PodSelector>();
     var portNames = new HashSet<String>();
     for (var policy : intent.policies().values()) {
+      var own = new HashSet<PodSelector>();
       policy
           .rules()
           .forEach((direction, rules) ->
-              rules.forEach(rule -> collect(direction, rule, current, portNames)));
+              rules.forEach(rule -> collect(direction, rule, own, portNames)));
+      own.removeIf(each ->
+          !ownNamespace && each.equals(PodSelector.inNamespace(policy.namespace(), each.pods())));
+      current.addAll(own);
     }
     var all = new SelectorsByNamespace(current);
     var added =

@@ -8,6 +8,7 @@ import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.RecordSubjectId;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ public record TrustedPolicies(
   public static final TrustedPolicies NONE = new TrustedPolicies(null, false, Map.of(), Map.of());
 
   /**
-   * The cluster-wide state, which a node applies as a whole or not at all.
+   * The union of the complete snapshots of the cluster and of the namespaces that a node has.
    *
    * @param enabled whether nodes enforce the policies; the maps are empty otherwise
    * @param listsAllPods see {@link io.selvedge.model.PolicyIntent#listsAllPods}
@@ -38,6 +39,7 @@ public record TrustedPolicies(
    * @param namespaces the labels of each namespace, by its name
    * @param cloudPods the pods on cloud nodes that a peer selector matches, by {@link
    *     PodIdentity#id}
+   * @param missing the namespaces that have policies, but whose snapshots this node lacks
    */
   public record Snapshot(
       boolean enabled,
@@ -45,5 +47,12 @@ public record TrustedPolicies(
       long publishedAt,
       Map<String, NetworkPolicy> policies,
       Map<String, SortedMap<String, String>> namespaces,
-      Map<String, PodIdentity> cloudPods) {}
+      Map<String, PodIdentity> cloudPods,
+      Set<String> missing) {
+
+    /** Returns whether a pod's policies may be missing. An empty namespace is unknown. */
+    public boolean lacks(String namespace) {
+      return namespace.isEmpty() ? !missing.isEmpty() : missing.contains(namespace);
+    }
+  }
 }

@@ -4,16 +4,12 @@ package io.selvedge.replication.service;
 
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlotKey;
-import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
-import io.selvedge.model.RecordVersion;
-import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedAuthorities;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -26,16 +22,14 @@ import org.jspecify.annotations.Nullable;
  * changes. Not thread-safe.
  */
 public final class TrustedServiceReader {
-  private static final RecordVersion NONE = new RecordVersion(0, 0);
-
-  private final Set<RecordSubjectId> changed = new HashSet<>();
+  private final Set<RecordSlotKey> changed = new HashSet<>();
   private TrustedServices services = TrustedServices.NONE;
   private @Nullable List<RecordPublicKey> writers;
 
   /** Marks a service record as changed after it was stored or removed. */
   public void markChanged(SignedRecord record) {
     if (writers != null) {
-      changed.add(record.subject());
+      changed.add(record.slot());
     }
   }
 
@@ -48,10 +42,13 @@ public final class TrustedServiceReader {
     }
     var change = (rebuild ? TrustedServices.NONE : services).toBuilder();
     if (rebuild) {
-      ReplicationScope.OfService.SHARDS.forEach(
-          shard -> apply(stored.records(shard), authorities, change));
+      int type = RecordType.SERVICE_SPEC.number();
+      for (var scope : stored.scopes()) {
+        apply(stored.matching(scope, entry -> entry.type() == type), authorities, change);
+      }
     } else {
-      changed.forEach(subject -> apply(subject, stored, authorities, change));
+      changed.forEach(slot -> remove(slot, change));
+      changed.forEach(slot -> apply(candidates(slot, stored, authorities), authorities, change));
     }
     changed.clear();
     writers = authorities;
@@ -59,25 +56,23 @@ public final class TrustedServiceReader {
     return services;
   }
 
-  private static void apply(
-      RecordSubjectId subject,
-      IndexedRecordSet stored,
-      List<RecordPublicKey> authorities,
-      TrustedServices.Builder change) {
-    var part = ServiceRecordSplitter.of(subject);
-    if (part != null) {
-      var candidates = new ArrayList<SignedRecord>();
-      for (var writer : authorities) {
-        candidates.addAll(
-            stored.records(
-                new RecordSlotKey(
-                    ReplicationScope.OfService.of(part),
-                    RecordType.SERVICE_SPEC,
-                    subject,
-                    writer)));
-      }
-      apply(candidates, authorities, change.put(part, null, NONE));
+  /** Retains the part of an edge that was created again, and thus has another scope. */
+  private void remove(RecordSlotKey slot, TrustedServices.Builder change) {
+    var part = ServiceRecordSplitter.of(slot.subject());
+    var known = part == null ? null : services.part(part);
+    if (part != null
+        && known != null
+        && slot.scope().equals(ServiceRecordSplitter.scope(part, known))) {
+      change.put(part, null);
     }
+  }
+
+  private static List<SignedRecord> candidates(
+      RecordSlotKey slot, IndexedRecordSet stored, List<RecordPublicKey> authorities) {
+    return authorities.stream()
+        .map(writer -> new RecordSlotKey(slot.scope(), slot.type(), slot.subject(), writer))
+        .flatMap(each -> stored.records(each).stream())
+        .toList();
   }
 
   /**
@@ -98,9 +93,10 @@ public final class TrustedServiceReader {
         var part = ServiceRecordSplitter.of(record.subject());
         if (slot.size() == 1
             && part != null
-            && record.scope().equals(ReplicationScope.OfService.of(part))
             && record.decodePayload() instanceof ServiceSpec spec
-            && spec.id().equals(ServiceRecordSplitter.serviceOf(part))) {
+            && spec.id().equals(ServiceRecordSplitter.serviceOf(part))
+            && ((spec.pods().isEmpty() && ServiceRecordSplitter.isEdgePart(part))
+                || record.scope().equals(ServiceRecordSplitter.scope(part, spec)))) {
           change.put(part, spec, record.version());
         }
       }

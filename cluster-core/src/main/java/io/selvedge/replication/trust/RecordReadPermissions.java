@@ -46,6 +46,8 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
           ReplicationScope.OfMemberCluster _,
           ReplicationScope.OfExports _ ->
           view.clusterSetRules().edgeMayRead(own, scope);
+      // Cloud nodes restrict this further, because only they know the pods of every site.
+      case ReplicationScope.OfNamespace _ -> true;
       case ReplicationScope.OfService _ -> scope.isServiceShard();
       case ReplicationScope.OfNode(var other) ->
           other.equals(node)

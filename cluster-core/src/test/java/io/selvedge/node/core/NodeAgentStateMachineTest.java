@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Backoff;
@@ -111,7 +112,7 @@ class NodeAgentStateMachineTest {
             new TreeMap<>());
     var snapshot =
         new TrustedPolicies.Snapshot(
-            true, true, 0, Map.of(policy.id(), policy), Map.of(), Map.of());
+            true, true, 0, Map.of(policy.id(), policy), Map.of(), Map.of(), Set.of());
     var policies = new TrustedPolicies(snapshot, false, Map.of(), Map.of());
     var services = new NodeAgentInputEvent.ServicesUpdated(TrustedServices.NONE);
     applyView(pair);

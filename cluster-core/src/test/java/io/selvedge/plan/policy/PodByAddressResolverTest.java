@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import java.util.Set;
 import static io.selvedge.plan.policy.PolicyExamples.byId;
 import static io.selvedge.plan.policy.PolicyExamples.pod;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -128,7 +129,7 @@ class PodByAddressResolverTest {
   }
 
   private @Nullable PolicyPodAttributes at(String address) {
-    var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods);
+    var snapshot = new Snapshot(true, true, 0, Map.of(), Map.of(), cloudPods, Set.of());
     var policies = new TrustedPolicies(snapshot, false, nodePods, reported);
     var inputs =
         new PolicyCompilerInputs(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import java.util.Set;
 import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
 import static io.selvedge.model.NetworkPolicy.Direction.INGRESS;
 import static io.selvedge.plan.policy.PolicyExamples.app;
@@ -141,7 +142,7 @@ class PolicyCompilerTest {
   }
 
   private Snapshot snapshot() {
-    return new Snapshot(true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods));
+    return new Snapshot(true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods), Set.of());
   }
 
   private PolicyCompilerInputs inputs(@Nullable Snapshot snapshot) {

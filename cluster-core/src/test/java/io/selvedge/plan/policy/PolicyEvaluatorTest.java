@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
+import java.util.Set;
 import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
 import static io.selvedge.model.NetworkPolicy.Action.DENY;
 import static io.selvedge.model.NetworkPolicy.Action.PASS;
@@ -153,7 +154,7 @@ class PolicyEvaluatorTest {
 
   private static PolicyEvaluator with(NetworkPolicy... policies) {
     var byId = Stream.of(policies).collect(Collectors.toMap(NetworkPolicy::id, each -> each));
-    return PolicyEvaluator.of(new Snapshot(true, true, 0, byId, Map.of(), Map.of()));
+    return PolicyEvaluator.of(new Snapshot(true, true, 0, byId, Map.of(), Map.of(), Set.of()));
   }
 
   private static End end(PodIdentity pod) {

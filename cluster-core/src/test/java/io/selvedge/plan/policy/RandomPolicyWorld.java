@@ -118,7 +118,7 @@ public final class RandomPolicyWorld {
         0,
         new TreeMap<>(policies),
         new TreeMap<>(namespaces),
-        new TreeMap<>(cloudPods));
+        new TreeMap<>(cloudPods), Set.of());
   }
 
   public PolicyCompilerInputs inputs() {
@@ -184,7 +184,7 @@ public final class RandomPolicyWorld {
     if (listsAllPods) {
       NAMESPACES.forEach(name -> all.putIfAbsent(name, labels()));
     }
-    return new Snapshot(true, listsAllPods, 0, policies, all, cloudPods);
+    return new Snapshot(true, listsAllPods, 0, policies, all, cloudPods, Set.of());
   }
 
   private void changeRules() {

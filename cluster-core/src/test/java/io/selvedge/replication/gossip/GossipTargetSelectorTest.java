@@ -169,7 +169,7 @@ class GossipTargetSelectorTest {
   private static void confirmInSync(TestGossip node, int peer) {
     for (var effect : node.tick()) {
       if (effect instanceof GossipStateMachine.Send(_, GossipMessage.Summary summary)) {
-        var agreed = new GossipMessage.SummaryMatched(summary.digest());
+        var agreed = new GossipMessage.SummaryMatched(summary.digest(), false);
         node.receive(TestGossip.peer(peer), agreed);
       }
     }

@@ -59,7 +59,7 @@ class IdlePollingTest {
       for (var effect : node.tick()) {
         if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Summary summary)) {
           polled.add(to);
-          node.receive(to, new GossipMessage.SummaryMatched(summary.digest()));
+          node.receive(to, new GossipMessage.SummaryMatched(summary.digest(), false));
         }
       }
     }

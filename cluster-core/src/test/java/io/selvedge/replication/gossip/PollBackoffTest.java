@@ -57,7 +57,7 @@ class PollBackoffTest {
     countPolls(100, TestGossip.peer(1));
     assertThat(wasRecentlySeenAt(50)).isFalse();
 
-    node.receive(TestGossip.peer(2), new GossipMessage.SummaryMatched(ANY));
+    node.receive(TestGossip.peer(2), new GossipMessage.SummaryMatched(ANY, false));
 
     assertThat(wasRecentlySeenAt(50)).isTrue();
     assertThat(wasRecentlySeenAt(58)).isFalse();
@@ -89,7 +89,7 @@ class PollBackoffTest {
       for (var polled : TestGossip.polled(node.tick())) {
         counts.merge(polled, 1, Integer::sum);
         if (polled.equals(responsive)) {
-          node.receive(polled, new GossipMessage.SummaryMatched(ANY));
+          node.receive(polled, new GossipMessage.SummaryMatched(ANY, false));
         }
       }
     }

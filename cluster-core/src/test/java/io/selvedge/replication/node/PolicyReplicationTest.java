@@ -62,6 +62,7 @@ class PolicyReplicationTest {
 
   private final Random random = new Random(1);
   private final Map<Bytes, SignedRecord> saved = new HashMap<>();
+  private final Map<Signer, Map<String, PolicySnapshotBucket>> published = new HashMap<>();
   private final List<ReplicationEffect> effects = new ArrayList<>();
   private RecordReplicationStateMachine replica = replica(new IndexedRecordSet());
   private TrustedPolicies policies = TrustedPolicies.NONE;
@@ -87,7 +88,7 @@ class PolicyReplicationTest {
     assertThat(policies.snapshot()).isNull();
     assertThat(policies.updating()).isTrue();
     store(records);
-    assertThat(known()).containsOnlyKeys("shop/a", "shop/b", "shop/c");
+    assertThat(known()).containsOnlyKeys("a", "b", "c");
 
     for (int round = 0; round < 8; round++) {
       var before = known();
@@ -99,8 +100,9 @@ class PolicyReplicationTest {
       }
       assertThat(known().values())
           .containsExactlyInAnyOrder(
-              allowing("a", "app" + round), allowing("b" + round, "app" + round));
+              inCluster("a", "app" + round), inCluster("b" + round, "app" + round));
       assertThat(policies.updating()).isFalse();
+      next.removeIf(each -> each.decodePayload() instanceof PolicySnapshotBucket part && part.equals(part.emptied()));
       assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
     }
   }
@@ -125,29 +127,15 @@ class PolicyReplicationTest {
   }
 
   @Test
-  void followsChangeThatIsRevertedBeforeItsBucketArrives() {
-    store(snapshot(FIRST, "web", "a"));
-    var changed = snapshot(FIRST, "db", "a", "b");
-    var reverted = snapshot(FIRST, "web", "a", "c");
-    store(List.of(bucketOf("a", changed), changed.getLast()));
-    store(List.of(bucketOf("a", reverted), reverted.getLast()));
-    store(List.of(bucketOf("b", changed)));
-    assertThat(known().values())
-        .containsExactlyInAnyOrder(allowing("a", "db"), allowing("b", "db"));
-
-    store(List.of(bucketOf("c", reverted)));
-    assertThat(known().values())
-        .containsExactlyInAnyOrder(allowing("a", "web"), allowing("c", "web"));
-  }
-
-  @Test
   void readsAndSavesOnlyChangedBucket() {
     store(snapshot(FIRST, "web", "a", "b"));
     var before = known();
-    store(snapshot(FIRST, "web", "a", "b", "c"));
+    var next = snapshot(FIRST, "web", "a", "b", "c");
+    next.removeIf(each -> saved.values().stream().anyMatch(old -> Objects.equals(old.decodePayload(), each.decodePayload())));
+    store(next);
 
-    assertThat(PersistentSortedMap.changedKeysBetween(before, known())).containsExactly("shop/c");
-    assertThat(known().get("shop/a")).isSameAs(before.get("shop/a"));
+    assertThat(PersistentSortedMap.changedKeysBetween(before, known())).containsExactly("c");
+    assertThat(known().get("a")).isSameAs(before.get("a"));
     assertThat(effects)
         .filteredOn(ReplicationEffect.SavePolicySnapshot.class::isInstance)
         .singleElement()
@@ -165,21 +153,34 @@ class PolicyReplicationTest {
     assertThat(known()).isEqualTo(before);
     assertThat(policies.updating()).isTrue();
     store(next);
-    assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
+    assertThat(known()).containsEntry("a", inCluster("a", "db"));
   }
 
   @Test
-  void savesSnapshotBeforeUsingItOnlyIfTheRecordStoreCannotProvideIt() {
+  void usesSnapshotBeforeSavingIt() {
     store(snapshot(FIRST, "web", "a", "b"));
     assertThat(policyEffects()).containsExactly("PoliciesUpdated", "SavePolicySnapshot");
+  }
 
-    var second = snapshot(FIRST, "db", "a", "b");
-    store(List.of(bucketOf("a", second), second.getLast()));
-    store(List.of(bucketOf("a", snapshot(FIRST, "cache", "a", "b"))));
-    store(List.of(bucketOf("b", second)));
+  @Test
+  void replicatesOnlyTheNamespacesWithAPodAtItsSite() {
+    var shop = new ReplicationScope.OfNamespace("shop");
+    var records = snapshot(FIRST, List.of(allowing("a", "web"), inCluster("b", "web")));
+    store(records.stream().filter(each -> !each.scope().equals(shop)).toList());
+    assertThat(known()).containsOnlyKeys("b");
+    assertThat(Objects.requireNonNull(policies.snapshot()).missing()).containsExactly("shop");
 
-    assertThat(known()).containsEntry("shop/a", allowing("a", "db"));
-    assertThat(policyEffects()).containsExactly("SavePolicySnapshot", "PoliciesUpdated");
+    store(nodePods(FIRST, 1));
+    store(records);
+    assertThat(known()).containsOnlyKeys("shop/a", "b");
+    assertThat(Objects.requireNonNull(policies.snapshot()).missing()).isEmpty();
+
+    reboot(new IndexedRecordSet(replica.records().records()));
+    assertThat(known()).containsOnlyKeys("shop/a", "b");
+
+    store(snapshot(FIRST, "web", "b"));
+    assertThat(known()).containsOnlyKeys("b");
+    assertThat(Objects.requireNonNull(policies.snapshot()).missing()).isEmpty();
   }
 
   @Test
@@ -189,7 +190,7 @@ class PolicyReplicationTest {
     store(snapshot(FIRST, "web", "a"));
 
     reboot(enrollment);
-    assertThat(known()).containsOnlyKeys("shop/a");
+    assertThat(known()).containsOnlyKeys("a");
   }
 
   @Test
@@ -203,9 +204,9 @@ class PolicyReplicationTest {
     var next = snapshot(SECOND, "web", "a", "c");
     store(next.subList(1, 3));
     reboot(new IndexedRecordSet(replica.records().records()));
-    assertThat(known()).containsOnlyKeys("shop/a", "shop/b");
+    assertThat(known()).containsOnlyKeys("a", "b");
     store(next);
-    assertThat(known()).containsOnlyKeys("shop/a", "shop/c");
+    assertThat(known()).containsOnlyKeys("a", "c");
     assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
   }
 
@@ -232,6 +233,7 @@ class PolicyReplicationTest {
       peers.add(new Peer.CidrPeer(cidr, new TreeSet<>()));
     }
     var large = policy("large", Direction.EGRESS, peers, List.of());
+    store(nodePods(FIRST, 1));
     store(snapshot(FIRST, List.of(large)));
 
     assertThat(known().values()).containsExactly(large);
@@ -375,13 +377,9 @@ class PolicyReplicationTest {
             .toList());
   }
 
-  private static SignedRecord bucketOf(String policy, List<SignedRecord> snapshot) {
-    var bucket =
-        new PolicySnapshotBucket(PolicySnapshotBucket.bucketOf("shop/" + policy), 0, Bytes.EMPTY);
-    return snapshot.stream()
-        .filter(each -> each.header().subject().equals(bucket.subject("beijing")))
-        .findFirst()
-        .orElseThrow();
+  private static NetworkPolicy inCluster(String name, String app) {
+    var like = allowing(name, app);
+    return new NetworkPolicy(NetworkPolicy.Tier.ADMIN, "", name, 0, like.subject(), like.rules());
   }
 
   private static Payload roster(long publication, Set<Bytes> live) {
@@ -417,7 +415,7 @@ class PolicyReplicationTest {
   }
 
   private List<SignedRecord> snapshot(Signer writer, String app, String... names) {
-    return snapshot(writer, Stream.of(names).map(name -> allowing(name, app)).toList());
+    return snapshot(writer, Stream.of(names).map(name -> inCluster(name, app)).toList());
   }
 
   /** Returns the buckets of a snapshot, followed by its index. */
@@ -427,12 +425,15 @@ class PolicyReplicationTest {
     for (var bucket : packed.buckets().values()) {
       records.add(sign(writer, bucket.scope(), bucket.subject("beijing"), bucket));
     }
-    records.add(
-        sign(
-            writer,
-            PolicySnapshotIndex.SCOPE,
-            PolicySnapshotIndex.subject("beijing"),
-            packed.index()));
+    var before = published.computeIfAbsent(writer, _ -> new HashMap<>());
+    before.values().stream()
+        .filter(old -> !packed.buckets().containsKey(old.name()))
+        .forEach(old -> records.add(sign(writer, old.scope(), old.subject("beijing"), old.emptied())));
+    before.clear();
+    before.putAll(packed.buckets());
+    for (var index : packed.indexes().reversed().values()) {
+      records.add(sign(writer, index.scope(), index.subject("beijing"), index));
+    }
     return records;
   }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.policy;
 
+import java.util.Map;
 import static io.selvedge.replication.policy.PolicyRecordFixture.allowing;
 import static io.selvedge.replication.policy.PolicyRecordFixture.byId;
 import static io.selvedge.replication.policy.PolicyRecordFixture.intent;
@@ -70,6 +71,19 @@ class PolicyRecordPackerTest {
   }
 
   @Test
+  void podIsInTheClustersSnapshotOnlyIfAnotherNamespaceSelectsIt() throws MalformedRecordException {
+    var own = allowing("a", "web");
+    var foreign = new NetworkPolicy(own.tier(), "audit", "b", 0, own.subject(), allowing("b", "db").rules());
+    var packed = packer.pack(intent(List.of(own, foreign), List.of(pod(1, "web"), pod(2, "db"))), CLOUD);
+
+    var homes = new HashMap<PodIdentity, String>();
+    for (var bucket : packed.buckets().values()) {
+      PolicyRecordCodec.decode(bucket.data().toArray()).pods().values().forEach(pod -> homes.put(pod, bucket.namespace()));
+    }
+    assertThat(homes).isEqualTo(Map.of(pod(1, "web"), "shop", pod(2, "db"), ""));
+  }
+
+  @Test
   void oneChangeAmongManyObjectsRewritesOneBucket() {
     var policies = new ArrayList<NetworkPolicy>();
     IntStream.range(0, 1_000).forEach(i -> policies.add(allowing("p" + i, "app" + i)));
@@ -80,8 +94,9 @@ class PolicyRecordPackerTest {
 
     assertThat(PersistentSortedMap.changedKeysBetween(before.buckets(), after.buckets()))
         .hasSize(1);
-    assertThat(after.buckets()).hasSize(PolicySnapshotBucket.COUNT);
-    assertThat(RecordCodec.payload(after.index()).size()).isLessThan(7_000);
+    assertThat(after.buckets().values()).allMatch(each -> each.data().size() < 3_000);
+    assertThat(PersistentSortedMap.changedKeysBetween(before.indexes(), after.indexes())).containsExactly("shop");
+    assertThat(after.indexes().values()).allMatch(each -> RecordCodec.payload(each).size() < 40);
   }
 
   @Test
@@ -92,7 +107,7 @@ class PolicyRecordPackerTest {
         new PolicyIntent(false, false, on.policies(), on.namespaces(), on.podsByNode(), false);
 
     assertThat(packer.pack(off, CLOUD).buckets()).isEmpty();
-    assertThat(packer.pack(off, CLOUD).index().enabled()).isFalse();
+    assertThat(packer.pack(off, CLOUD).indexes().values()).singleElement().matches(index -> !index.enabled());
   }
 
   @Test

@@ -119,7 +119,7 @@ class TrustedServiceReaderTest {
     var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
     IntStream.range(from, to)
         .forEach(i -> pods.put("node%04d".formatted(i), new TreeSet<>(List.of(pod(i)))));
-    return new TreeMap<>(ServiceRecordSplitter.split(TILL, new Intent.ServiceIntent(spec, pods)));
+    return new TreeMap<>(ServiceRecordSplitter.split(TILL, new Intent.ServiceIntent(spec, pods), _ -> false));
   }
 
   private static ServiceSpec till(int pods) {

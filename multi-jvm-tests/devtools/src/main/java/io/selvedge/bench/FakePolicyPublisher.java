@@ -68,6 +68,7 @@ final class FakePolicyPublisher implements AutoCloseable {
   private final PolicyRecordPacker packer = new PolicyRecordPacker();
   private final Map<String, RecordSubjectId> subjects = new HashMap<>();
   private final Map<String, Map<String, PodIdentity>> publishedPods = new HashMap<>();
+  private final Map<String, PolicySnapshotIndex> indexes = new HashMap<>();
   private Map<String, PolicySnapshotBucket> published = Map.of();
   private long sequence = FIRST_SEQUENCE;
 
@@ -142,9 +143,10 @@ final class FakePolicyPublisher implements AutoCloseable {
         records.add(sign(bucket.subject(cluster), bucket.scope(), bucket));
       }
     }
-    if (!packed.buckets().equals(published)) {
-      var index = packed.index().at(Instant.now().getEpochSecond());
-      records.add(sign(PolicySnapshotIndex.subject(cluster), PolicySnapshotIndex.SCOPE, index));
+    for (var index : packed.indexes().reversed().values()) {
+      if (!index.equals(indexes.put(index.namespace(), index))) {
+        records.add(sign(index.subject(cluster), index.scope(), index.at(Instant.now().getEpochSecond())));
+      }
     }
     published = packed.buckets();
     return records;

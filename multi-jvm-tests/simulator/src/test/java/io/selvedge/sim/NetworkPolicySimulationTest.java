@@ -188,7 +188,7 @@ class NetworkPolicySimulationTest {
         snapshot.publishedAt(),
         policies,
         snapshot.namespaces(),
-        snapshot.cloudPods());
+        snapshot.cloudPods(), snapshot.missing());
   }
 
   private static BugInjectionHooks changeSnapshot(UnaryOperator<Snapshot> bug) {

@@ -2,6 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
+import java.util.stream.Collectors;
+import io.selvedge.model.NodePods;
+import io.selvedge.model.PodIdentity;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
@@ -170,9 +173,16 @@ public final class OfflineAuthorityRunner {
                 record -> record.payload() instanceof NodeGrant grant && grant.name().equals(node))
             .map(record -> record.header().scope())
             .toList();
-    var policies =
+    var policies = new ArrayList<>(
         SignedRecordFilters.newest(
-            published.stream().filter(record -> isPolicyRecordFor(record, ownScopes)).toList());
+            published.stream().filter(record -> isPolicyRecordFor(record, ownScopes)).toList()));
+    var namespaces =
+        SignedRecordFilters.payloads(policies, NodePods.class).stream()
+            .flatMap(part -> part.pods().values().stream())
+            .map(PodIdentity::namespace)
+            .collect(Collectors.toSet());
+    policies.removeIf(record ->
+        record.scope() instanceof ReplicationScope.OfNamespace scope && !namespaces.contains(scope.name()));
     boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
     policies.stream()
         .filter(record -> fit || record.type().equals(RecordType.POLICY_INDEX))

@@ -548,11 +548,7 @@ class IntentControllerTest {
 
   private static List<String> policyIds(IntentReconciler reconciler) throws Exception {
     var policies =
-        PolicyRecordPacker.unpackPolicies(
-            reconciler.publishedPolicies().stream()
-                .flatMap(record -> record.decode().stream())
-                .map(DecodedRecord::payload)
-                .toList());
+        PolicyRecordPacker.unpackPolicies(reconciler.publishedPolicies());
     return policies == null
         ? List.of()
         : policies.values().stream()

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
@@ -103,19 +104,20 @@ public final class SimulatedDnsChecks {
   }
 
   /**
-   * Checks that the DNS answers of each node list exactly the running pods. Returns the problem, or
+   * Checks that the DNS answers of each node list exactly the running pods in the cloud and on its peers. Returns the problem, or
    * null if there is none.
    */
   public @Nullable String checkAnswers() {
     var desiredNodes = world.declaredNodes();
     for (int service : world.workloads().services()) {
-      var running =
-          desiredNodes.stream()
-              .map(node -> world.workloads().servingAddress(node.number(), service))
-              .filter(Objects::nonNull)
-              .sorted()
-              .toList();
       for (var node : desiredNodes) {
+        var running =
+            desiredNodes.stream()
+                .filter(owner -> receivesEndpoints(node, owner))
+                .map(owner -> world.workloads().servingAddress(owner.number(), service))
+                .filter(Objects::nonNull)
+                .sorted()
+                .toList();
         var facts = last.get(node);
         var addresses =
             facts == null
@@ -130,6 +132,13 @@ public final class SimulatedDnsChecks {
       }
     }
     return null;
+  }
+
+  private boolean receivesEndpoints(SimNode node, SimNode owner) {
+    var replica = node.replica();
+    var grant = replica == null ? null : replica.view().nodeGrant(owner.subject());
+    return world.mayConnect(node.number(), owner.number())
+        || (replica != null && grant != null && replica.view().subscriptions(node.subject()).covers(new ReplicationScope.OfNode(owner.subject())));
   }
 
   private static ServiceDnsSnapshot headless(ServiceDnsSnapshot facts, int service) {

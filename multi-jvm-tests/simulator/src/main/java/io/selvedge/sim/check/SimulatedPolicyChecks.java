@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
+import java.util.Map;
+import java.util.HashMap;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -44,22 +46,26 @@ public final class SimulatedPolicyChecks {
    */
   private static final long OPEN_TIMEOUT_MILLIS = 8_000;
 
+  private static final boolean STRICT = true;
   private final SimulatedFabric world;
   private final List<TrackedTable> tables = new ArrayList<>();
-  private final List<PolicyEvaluator> evaluators = new ArrayList<>();
+  private final Map<Version, PolicyEvaluator> evaluators = new HashMap<>();
+
+  /** The versions of the policies of the cluster and of the namespaces. */
+  private record Version(int cluster, int namespace) {}
 
   /** The state that the checks track for the table of one host. */
   private static final class TrackedTable {
-    /** The oldest version of the policies that the table may still enforce. */
-    private int oldestVersion;
+    /** The oldest version of the policies that the table may still enforce, by namespace. */
+    private final Map<String, Integer> oldestVersions = new HashMap<>();
+
+    /** The namespaces in which the node has opened a pod, and which it still needs. */
+    private final Set<String> namespaces = new HashSet<>();
 
     /** Whether the node has lost records, and has not changed its table since. */
     private boolean lostRecords;
 
-    /** Whether the node has opened a port, and has not lost records since. */
-    private boolean knowsPolicies;
-
-    private boolean hasClosedPods;
+    private List<Sandbox> closed = List.of();
     private long closedSince;
     private long changes;
     private Set<CompiledPolicyPart> resources = Set.of();
@@ -102,9 +108,9 @@ public final class SimulatedPolicyChecks {
 
   /** Lets a node that has lost records return to the policies of its enrollment. */
   void onDiskLost(SimNode node) {
-    tables.get(node.number()).oldestVersion = 0;
+    tables.get(node.number()).oldestVersions.clear();
     tables.get(node.number()).lostRecords = true;
-    tables.get(node.number()).knowsPolicies = false;
+    tables.get(node.number()).namespaces.clear();
   }
 
   /** Checks that the authority reads exactly the policies that the users wrote last. */
@@ -137,19 +143,25 @@ public final class SimulatedPolicyChecks {
           tracked.lostRecords &= resources.equals(tracked.resources);
           tracked.resources = resources;
           tracked.open = open;
-          tracked.knowsPolicies |= !tracked.lostRecords && !resources.isEmpty();
-          checkVersion(node, tracked);
+          for (var namespace : open.stream().map(each -> each.pod().namespace()).distinct().toList()) {
+            checkVersion(node, tracked, namespace);
+            if (!tracked.lostRecords && !resources.isEmpty() && world.policies().isListed(node, namespace)) {
+              tracked.namespaces.add(namespace);
+            }
+          }
         }
-        tracked.hasClosedPods = open.size() < host.sandboxes().size();
+        tracked.closed = host.sandboxes().stream().filter(each -> !open.contains(each)).toList();
       }
       checkPodsStart(node, tracked);
     }
   }
 
-  /** Checks that a node that has ever had policies opens new pods, whatever it can reach. */
+  /** Checks that a node opens new pods in the namespaces that it uses, whatever it can reach. */
   private void checkPodsStart(SimNode node, TrackedTable tracked) {
     long now = world.timeline().now();
-    var plan = tracked.hasClosedPods && tracked.knowsPolicies ? appliedPlan(node) : null;
+    tracked.namespaces.removeIf(namespace -> !world.policies().isListed(node, namespace));
+    boolean waits = tracked.closed.stream().anyMatch(each -> tracked.namespaces.contains(each.pod().namespace()));
+    var plan = waits ? appliedPlan(node) : null;
     if (plan == null || plan.cni().isEmpty()) {
       tracked.closedSince = now;
     } else if (now - tracked.closedSince >= OPEN_TIMEOUT_MILLIS) {
@@ -193,18 +205,26 @@ public final class SimulatedPolicyChecks {
     return new CompiledPolicyPart.AllowedBridgePort(sandbox.port(), sandbox.address(), Bytes.EMPTY);
   }
 
-  /** Checks that one version explains the whole table, and that it is not an older version. */
-  private void checkVersion(SimNode node, TrackedTable tracked) {
+  /**
+   * Checks that one version explains the verdicts for a namespace, and that it is not an older
+   * version. An interrupted download may combine two versions of the cluster and the namespace.
+   */
+  private void checkVersion(SimNode node, TrackedTable tracked, String namespace) {
+    var open = tracked.open.stream().filter(each -> each.pod().namespace().equals(namespace)).toList();
     int count = world.policies().versions().size();
-    for (int version = tracked.oldestVersion; version < count; version++) {
-      if (findDifference(node, tracked.open, version) == null) {
-        tracked.oldestVersion = tracked.lostRecords ? 0 : version;
-        return;
+    int oldest = tracked.oldestVersions.getOrDefault(namespace, 0);
+    for (int first = oldest; first < count; first++) {
+      for (int second = first; second < (STRICT ? first + 1 : count); second++) {
+        if (findDifference(node, open, new Version(first, second)) == null
+            || (first != second && findDifference(node, open, new Version(second, first)) == null)) {
+          tracked.oldestVersions.put(namespace, tracked.lostRecords ? 0 : first);
+          return;
+        }
       }
     }
     var older =
-        IntStream.range(0, tracked.oldestVersion)
-            .filter(version -> findDifference(node, tracked.open, version) == null)
+        IntStream.range(0, oldest)
+            .filter(version -> findDifference(node, open, new Version(version, version)) == null)
             .max();
     String invariant;
     if (!node.policyHost().table().isInstalled() || older.orElse(-1) == 0) {
@@ -219,18 +239,18 @@ public final class SimulatedPolicyChecks {
         "node %d enforces none of the versions %d to %d%s; unlike version %d, it %s"
             .formatted(
                 node.number(),
-                tracked.oldestVersion,
+                oldest,
                 count - 1,
                 older.isPresent() ? ", but version " + older.getAsInt() : "",
-                tracked.oldestVersion,
-                findDifference(node, tracked.open, tracked.oldestVersion)));
+                oldest,
+                findDifference(node, open, new Version(oldest, oldest))));
   }
 
   /**
    * Returns a verdict of a table that a version cannot explain, or null if there is none. The node
    * may lack the labels of a pod and may know an outdated owner of a remote address.
    */
-  private @Nullable String findDifference(SimNode node, List<Sandbox> open, int version) {
+  private @Nullable String findDifference(SimNode node, List<Sandbox> open, Version version) {
     var evaluator = evaluator(version);
     var table = node.policyHost().table();
     for (var sandbox : open) {
@@ -354,7 +374,8 @@ public final class SimulatedPolicyChecks {
     if (host.hasPendingPods() || !open.equals(new HashSet<>(expected))) {
       return "has the open ports %s for the sandboxes %s".formatted(open, host.sandboxes());
     }
-    var evaluator = evaluator(world.policies().versions().size() - 1);
+    int last = world.policies().versions().size() - 1;
+    var evaluator = evaluator(new Version(last, last));
     for (var sandbox : host.sandboxes()) {
       var difference = compareMarkers(host.table(), evaluator, end(sandbox));
       for (var owner : peers) {
@@ -382,11 +403,18 @@ public final class SimulatedPolicyChecks {
     return ends.values();
   }
 
-  private PolicyEvaluator evaluator(int version) {
-    while (evaluators.size() <= version) {
-      evaluators.add(PolicyEvaluator.of(world.policies().versions().get(evaluators.size())));
-    }
-    return evaluators.get(version);
+  private PolicyEvaluator evaluator(Version version) {
+    return evaluators.computeIfAbsent(version, _ -> {
+      var cluster = world.policies().versions().get(version.cluster());
+      var policies = new TreeMap<>(cluster.policies());
+      policies.values().removeIf(each -> !each.namespace().isEmpty());
+      world.policies().versions().get(version.namespace()).policies().forEach((id, each) -> {
+        if (!each.namespace().isEmpty()) {
+          policies.put(id, each);
+        }
+      });
+      return PolicyEvaluator.of(new PolicyIntent(cluster.enabled(), true, policies, cluster.namespaces(), new TreeMap<>(), false));
+    });
   }
 
   private static End end(Sandbox sandbox) {

@@ -85,6 +85,12 @@ public final class SimPolicyChangeGenerator {
     return !dataLost && policies.equals(written.policies());
   }
 
+  /** Returns whether the API server lists a pod of a namespace on a node. */
+  public boolean isListed(SimNode node, String namespace) {
+    var pods = written.podsByNode().get(SimAuthority.name(node.number()));
+    return pods != null && pods.values().stream().anyMatch(pod -> pod.namespace().equals(namespace));
+  }
+
   void start() {
     if (used) {
       api = new SimApiServer();

@@ -274,7 +274,10 @@ public final class PolicyController {
     var network = Objects.requireNonNull(plan.cni().firstEntry()).getValue().resource();
     readPorts(network, policies, plan.self(), enforced, now);
     boolean hasPods = !attachments.isEmpty() || !tracker.ports().unidentified().isEmpty();
-    if (snapshot == null) {
+    if (snapshot == null || (!active && enforced && lacksPoliciesOfOpenPod(snapshot))) {
+      if (snapshot != null) {
+        publishAddresses(); // The node may subscribe to the pod's namespace only then.
+      }
       if (hasPods && !enforced) {
         return Mode.WAITING;
       }
@@ -300,6 +303,12 @@ public final class PolicyController {
     apply(update, network, plan.self(), now);
     acknowledge();
     return Mode.ENFORCING;
+  }
+
+  private boolean lacksPoliciesOfOpenPod(TrustedPolicies.Snapshot snapshot) {
+    return attachments.stream()
+        .filter(pod -> tracker.ports().acknowledged().contains(pod.hostInterface()))
+        .anyMatch(pod -> snapshot.missing().contains(pod.namespace()));
   }
 
   private void remove() throws IOException {
@@ -458,7 +467,7 @@ public final class PolicyController {
     var own = policies.nodePods().get(self);
     var ready = new ArrayList<PodBridgeAttachment>();
     for (var pod : attachments) {
-      if (!open.contains(pod.hostInterface())) {
+      if (!open.contains(pod.hostInterface()) && !snapshot.lacks(pod.namespace())) {
         long since = firstSeen.getOrDefault(pod.hostInterface(), now);
         boolean known =
             PodByAddressResolver.listed(own, pod) != null
@@ -596,6 +605,15 @@ public final class PolicyController {
     var status = deps.statusRegistry();
     status.publish(
         new PolicyEnforcementState(mode, policies, attachments, closed, labels, isolated, errors));
+    var snapshot = policies.snapshot();
+    var waiting =
+        attachments.stream()
+            .filter(pod -> snapshot != null && snapshot.missing().contains(pod.namespace()))
+            .filter(pod ->
+                !isBefore(
+                    now, firstSeen.getOrDefault(pod.hostInterface(), now) + UNIDENTIFIED_MILLIS))
+            .map(PodBridgeAttachment::id)
+            .toList();
     // A host that lacks a kernel feature is faulty only if a policy selects one of its pods.
     var reported =
         isolated > 0 || problem == null ? problem : problem.withSeverity(Problem.Severity.WARNING);
@@ -603,6 +621,12 @@ public final class PolicyController {
       reported = Problem.error(error);
     } else if (mode == Mode.CLOSED && !closed.isEmpty()) {
       reported = Problem.error(mode.description());
+    } else if (filtering && !waiting.isEmpty()) {
+      reported =
+          Problem.error(
+              "the policies for the pods %s have not arrived, so new pods among them are blocked"
+                  .formatted(TextFormatting.abbreviate(waiting, 3)),
+              "restore the site's connection to the cloud");
     }
     status.problems().set(COMPONENT, reported);
     var unidentified = new TreeSet<>(tracker.unidentifiedFor(UNIDENTIFIED_MILLIS, now));

@@ -218,7 +218,7 @@ class NodeMetricsTest {
     statusRegistry.setLastBackup(() -> Optional.of(Instant.ofEpochSecond(3600)));
     var snapshot =
         new TrustedPolicies.Snapshot(
-            true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of());
+            true, true, ISSUED.getEpochSecond(), Map.of(), Map.of(), Map.of(), Set.of());
     var policies = new TrustedPolicies(snapshot, false, Map.of(), Map.of());
     statusRegistry.publish(
         new PolicyEnforcementState(

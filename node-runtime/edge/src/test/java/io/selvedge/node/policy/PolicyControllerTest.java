@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.policy;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.RunningPodLister;
@@ -328,7 +329,7 @@ class PolicyControllerTest {
 
   @Test
   void enablingWithManifestDirectoryWaitsForAddressesOfPeers() {
-    snapshot = new Snapshot(true, false, 1, Map.of(), Map.of(), Map.of());
+    snapshot = new Snapshot(true, false, 1, Map.of(), Map.of(), Map.of(), Set.of());
     bridge.attach(WEB);
     deliver();
     advance(PolicyController.MIN_ENABLE_MILLIS);
@@ -508,6 +509,6 @@ class PolicyControllerTest {
 
   private static Snapshot snapshot(boolean enabled, Map<String, NetworkPolicy> policies) {
     var labels = new TreeMap<>(Map.of(PodSelector.NAMESPACE_NAME_LABEL, "shop"));
-    return new Snapshot(enabled, true, 1, policies, Map.of("shop", labels), Map.of());
+    return new Snapshot(enabled, true, 1, policies, Map.of("shop", labels), Map.of(), Set.of());
   }
 }

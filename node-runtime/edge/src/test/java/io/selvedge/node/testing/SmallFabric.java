@@ -220,12 +220,9 @@ public final class SmallFabric {
     for (var bucket : packed.buckets().values()) {
       signed.add(authority.sign(bucket.subject(cluster), bucket.scope(), version, bucket));
     }
-    signed.add(
-        authority.sign(
-            PolicySnapshotIndex.subject(cluster),
-            PolicySnapshotIndex.SCOPE,
-            version,
-            packed.index()));
+    for (var index : packed.indexes().reversed().values()) {
+      signed.add(authority.sign(index.subject(cluster), index.scope(), version, index));
+    }
     return signed;
   }
 
