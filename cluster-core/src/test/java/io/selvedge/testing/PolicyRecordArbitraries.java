@@ -44,7 +44,7 @@ public final class PolicyRecordArbitraries {
 
   static Arbitrary<PolicySnapshotIndex> indexes() {
     return combine(
- net.jqwik.api.Arbitraries.of("", "shop"),
+            net.jqwik.api.Arbitraries.of("", "shop"),
             net.jqwik.api.Arbitraries.of(true, false),
             net.jqwik.api.Arbitraries.of(true, false),
             longs().greaterOrEqual(0),
@@ -53,7 +53,8 @@ public final class PolicyRecordArbitraries {
   }
 
   static Arbitrary<PolicySnapshotBucket> buckets() {
-    return combine(net.jqwik.api.Arbitraries.of("", "shop"),
+    return combine(
+            net.jqwik.api.Arbitraries.of("", "shop"),
             integers().between(0, PolicySnapshotBucket.COUNT - 1),
             integers().between(0, 9),
             contents().map(PolicyRecordCodec::encode).map(Bytes::of))
@@ -76,7 +77,8 @@ public final class PolicyRecordArbitraries {
     return combine(
             few(policies()).map(all -> byId(all, NetworkPolicy::id)),
             sorted(names(), sorted(names(), texts())),
-            pods(), names().set().ofMaxSize(3))
+            pods(),
+            names().set().ofMaxSize(3))
         .as(PolicySnapshotBucket.Content::new);
   }
 

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-import java.util.Set;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
@@ -55,6 +54,7 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -179,7 +179,8 @@ final class WireExamples {
     return new PolicySnapshotBucket.Content(
         policies.collect(Collectors.toMap(NetworkPolicy::id, policy -> policy)),
         Map.of("shop", pod().labels()),
-        Map.of("shop/till-0", pod()), Set.of("shop"));
+        Map.of("shop/till-0", pod()),
+        Set.of("shop"));
   }
 
   private static PodIdentity pod() {

@@ -83,10 +83,7 @@ public final class SampleJournals {
             new SiteCommand.Observe(SiteEvent.Status.OFFLINE, List.of("edge1"), true, RECEIVED)));
     harness.authority.settle();
     var empty = new PolicySnapshotIndex("", true, false, 1, Bytes.ofLongs(0, 0));
-    var index =
-        List.of(
-            UnsignedRecord.of(
-                empty.scope(), empty.subject("beijing"), empty));
+    var index = List.of(UnsignedRecord.of(empty.scope(), empty.subject("beijing"), empty));
     for (var command :
         List.of(
             new PolicyCommand.Commit(1, 0, List.of(), index, List.of()),

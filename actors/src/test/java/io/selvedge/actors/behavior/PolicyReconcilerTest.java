@@ -2,12 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
-import org.junit.jupiter.api.Assertions;
-import java.util.HashMap;
-import io.selvedge.model.Bytes;
-import java.util.Comparator;
-import java.util.TreeSet;
-import io.selvedge.wire.PolicyRecordCodec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,12 +24,12 @@ import io.selvedge.actors.policy.PolicyCommand;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyAdded;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyChanged;
 import io.selvedge.actors.policy.PolicyEntityEvent.PolicyDeleted;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.LabelSelector;
 import io.selvedge.model.NetworkPolicy;
 import io.selvedge.model.NodePods;
 import io.selvedge.model.NodeRole;
-import io.selvedge.model.Payload;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PodSelector;
 import io.selvedge.model.PolicyIntent;
@@ -47,12 +41,14 @@ import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
-import java.io.ByteArrayOutputStream;
+import io.selvedge.wire.PolicyRecordCodec;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -60,7 +56,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -261,7 +259,7 @@ class PolicyReconcilerTest {
 
     apply(directory);
 
-assertThat(completeSnapshot()).contains("shop/web").hasSize(2);
+    assertThat(completeSnapshot()).contains("shop/web").hasSize(2);
   }
 
   /** Reconciles a number of policies while changes are unconfirmed, and returns the result. */
@@ -270,8 +268,7 @@ assertThat(completeSnapshot()).contains("shop/web").hasSize(2);
     var desired = desired(FABRIC, intent(count, "a", EDGE, "web"));
     sender.reconcile(desired);
     sender.reconcilePolicies(desired, false, Set.of(unconfirmed), now);
-    return Objects.requireNonNull(
-        PolicyRecordPacker.unpackPolicies(sender.publishedPolicies()));
+    return Objects.requireNonNull(PolicyRecordPacker.unpackPolicies(sender.publishedPolicies()));
   }
 
   @Test
@@ -437,12 +434,17 @@ assertThat(completeSnapshot()).contains("shop/web").hasSize(2);
     var buckets = SignedRecordFilters.payloads(newest(), PolicySnapshotBucket.class);
     for (var index : SignedRecordFilters.payloads(newest(), PolicySnapshotIndex.class)) {
       var own = buckets.stream().filter(each -> each.namespace().equals(index.namespace()));
-      assertThat(PolicySnapshotIndex.digestOf(own.map(PolicySnapshotBucket::digest))).isEqualTo(index.digest());
+      assertThat(PolicySnapshotIndex.digestOf(own.map(PolicySnapshotBucket::digest)))
+          .isEqualTo(index.digest());
     }
     var data = new HashMap<String, Bytes>();
     buckets.stream()
         .sorted(Comparator.comparingInt(PolicySnapshotBucket::part))
-        .forEach(each -> data.merge(each.namespace() + each.bucket(), each.data(), (a, b) -> Bytes.concat(List.of(a, b))));
+        .forEach(each ->
+            data.merge(
+                each.namespace() + each.bucket(),
+                each.data(),
+                (a, b) -> Bytes.concat(List.of(a, b))));
     var ids = new TreeSet<String>();
     for (var each : data.values()) {
       var content = Assertions.assertDoesNotThrow(() -> PolicyRecordCodec.decode(each.toArray()));

@@ -118,7 +118,8 @@ public final class EventExamples {
 
   /** Returns a snapshot of a policy entity with a published and a staged record. */
   static PolicyEntityState policyState() {
-    var index = new PolicySnapshotIndex("shop", true, true, AT.getEpochSecond(), Bytes.ofLongs(1, 2));
+    var index =
+        new PolicySnapshotIndex("shop", true, true, AT.getEpochSecond(), Bytes.ofLongs(1, 2));
     var record = record(index.subject("beijing"), index.scope(), index);
     var bucket = new PolicySnapshotBucket("", 7, 0, Bytes.ofHex("0a0b"));
     var staged = UnsignedRecord.of(bucket.scope(), bucket.subject("beijing"), bucket);

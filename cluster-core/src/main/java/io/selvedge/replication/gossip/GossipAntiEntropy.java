@@ -53,7 +53,10 @@ final class GossipAntiEntropy {
   /** The maximum number of exchanges per tick on a node that does not replicate all scopes. */
   private static final int EXCHANGES_MAX = 3;
 
-  /** The longest time for which an edge defers new policies until a comparison confirms them. */
+  /**
+   * The longest time for which an edge defers new policies until a comparison confirms them. A
+   * cloud node, whose records rarely stop changing, waits a fifth of it.
+   */
   private static final int MAX_POLICY_WAIT_TICKS = 20;
 
   private final IndexedRecordSet records;
@@ -91,10 +94,11 @@ final class GossipAntiEntropy {
    */
   void onPoliciesReceived(GossipNeighbour from, GossipEffects effects) {
     if (policySenders.isEmpty()) {
-      policiesDue = effects.tick + MAX_POLICY_WAIT_TICKS;
+      policiesDue = effects.tick + MAX_POLICY_WAIT_TICKS / (replicated.all() ? 5 : 1);
     }
-    if (policySenders.add(from) || from.tryReply(effects.tick)) {
-      neighbourhood.scheduleConfirmation(List.of(from));
+    boolean isFirst = policySenders.add(from);
+    neighbourhood.scheduleConfirmation(List.of(from));
+    if (!replicated.all() && (isFirst || from.tryReply(effects.tick))) {
       sendSummary(from, effects);
     }
   }

@@ -355,7 +355,6 @@ public final class GossipStateMachine {
     if (message instanceof GossipMessage.Push(var pushed)) {
       pushed.forEach(bytes -> receiveRecord(bytes, from, neighbour, effects));
       if (neighbour != null
-          && !replicated.all()
           && effects.stored.stream()
               .anyMatch(each -> each.type().isPolicy() && !each.scope().isInView())) {
         antiEntropy.onPoliciesReceived(neighbour, effects);

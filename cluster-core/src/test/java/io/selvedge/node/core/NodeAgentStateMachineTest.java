@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.core;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.model.Backoff;
@@ -34,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import java.util.Set;
 import static io.selvedge.plan.policy.PolicyExamples.byId;
 import static io.selvedge.plan.policy.PolicyExamples.pod;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

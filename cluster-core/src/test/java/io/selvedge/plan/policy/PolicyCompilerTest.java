@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import java.util.Set;
 import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
 import static io.selvedge.model.NetworkPolicy.Direction.INGRESS;
 import static io.selvedge.plan.policy.PolicyExamples.app;
@@ -28,6 +27,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -142,7 +142,8 @@ class PolicyCompilerTest {
   }
 
   private Snapshot snapshot() {
-    return new Snapshot(true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods), Set.of());
+    return new Snapshot(
+        true, false, 0, Map.copyOf(policies), Map.of(), Map.copyOf(cloudPods), Set.of());
   }
 
   private PolicyCompilerInputs inputs(@Nullable Snapshot snapshot) {

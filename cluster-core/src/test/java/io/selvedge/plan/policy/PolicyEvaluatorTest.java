@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan.policy;
 
-import java.util.Set;
 import static io.selvedge.model.NetworkPolicy.Action.ACCEPT;
 import static io.selvedge.model.NetworkPolicy.Action.DENY;
 import static io.selvedge.model.NetworkPolicy.Action.PASS;
@@ -33,6 +32,7 @@ import io.selvedge.plan.policy.PolicyEvaluatedFlow.ExemptionReason;
 import io.selvedge.replication.policy.TrustedPolicies.Snapshot;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;

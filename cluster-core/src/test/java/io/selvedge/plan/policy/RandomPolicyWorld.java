@@ -118,7 +118,8 @@ public final class RandomPolicyWorld {
         0,
         new TreeMap<>(policies),
         new TreeMap<>(namespaces),
-        new TreeMap<>(cloudPods), Set.of());
+        new TreeMap<>(cloudPods),
+        Set.of());
   }
 
   public PolicyCompilerInputs inputs() {

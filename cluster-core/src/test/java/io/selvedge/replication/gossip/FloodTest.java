@@ -76,7 +76,9 @@ class FloodTest {
         new Flood(
             "summaries",
             MESSAGES,
-            i -> new Summary(ReplicationScopeTracker.ALL, ReplicationScopeTracker.ALL, hash(i), false)),
+            i ->
+                new Summary(
+                    ReplicationScopeTracker.ALL, ReplicationScopeTracker.ALL, hash(i), false)),
         new Flood("interests", MESSAGES, FloodTest::interests),
         new Flood("buckets", MESSAGES, i -> new BucketDigests(null, 10, i % 1_000, longs(i))),
         new Flood("many buckets", 3, i -> new BucketDigests(null, 10, 0, everyOther(i))),

@@ -19,7 +19,6 @@ import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PodAddresses;
 import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicySnapshotBucket;
-import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordHeader;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
@@ -102,7 +101,8 @@ class PolicyReplicationTest {
           .containsExactlyInAnyOrder(
               inCluster("a", "app" + round), inCluster("b" + round, "app" + round));
       assertThat(policies.updating()).isFalse();
-      next.removeIf(each -> each.decodePayload() instanceof PolicySnapshotBucket part && part.equals(part.emptied()));
+      next.removeIf(each ->
+          each.decodePayload() instanceof PolicySnapshotBucket part && part.equals(part.emptied()));
       assertThat(saved.values()).containsExactlyInAnyOrderElementsOf(next);
     }
   }
@@ -131,7 +131,9 @@ class PolicyReplicationTest {
     store(snapshot(FIRST, "web", "a", "b"));
     var before = known();
     var next = snapshot(FIRST, "web", "a", "b", "c");
-    next.removeIf(each -> saved.values().stream().anyMatch(old -> Objects.equals(old.decodePayload(), each.decodePayload())));
+    next.removeIf(each ->
+        saved.values().stream()
+            .anyMatch(old -> Objects.equals(old.decodePayload(), each.decodePayload())));
     store(next);
 
     assertThat(PersistentSortedMap.changedKeysBetween(before, known())).containsExactly("c");
@@ -428,7 +430,8 @@ class PolicyReplicationTest {
     var before = published.computeIfAbsent(writer, _ -> new HashMap<>());
     before.values().stream()
         .filter(old -> !packed.buckets().containsKey(old.name()))
-        .forEach(old -> records.add(sign(writer, old.scope(), old.subject("beijing"), old.emptied())));
+        .forEach(
+            old -> records.add(sign(writer, old.scope(), old.subject("beijing"), old.emptied())));
     before.clear();
     before.putAll(packed.buckets());
     for (var index : packed.indexes().reversed().values()) {

@@ -416,7 +416,8 @@ class RecordReplicationStateMachineTest {
 
   @Test
   void cloudNodeRateLimitsDatagramsFromEdge() {
-    IntFunction<GossipMessage> agreed = i -> new GossipMessage.SummaryMatched(Bytes.ofLongs(i), false);
+    IntFunction<GossipMessage> agreed =
+        i -> new GossipMessage.SummaryMatched(Bytes.ofLongs(i), false);
 
     assertThat(admittedInTenSeconds(0, 32, agreed)).isEqualTo(320);
     assertThat(admittedInTenSeconds(0, 100, agreed)).isBetween(500, 525);

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.policy;
 
-import java.util.Map;
 import static io.selvedge.replication.policy.PolicyRecordFixture.allowing;
 import static io.selvedge.replication.policy.PolicyRecordFixture.byId;
 import static io.selvedge.replication.policy.PolicyRecordFixture.intent;
@@ -25,6 +24,7 @@ import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -73,12 +73,17 @@ class PolicyRecordPackerTest {
   @Test
   void podIsInTheClustersSnapshotOnlyIfAnotherNamespaceSelectsIt() throws MalformedRecordException {
     var own = allowing("a", "web");
-    var foreign = new NetworkPolicy(own.tier(), "audit", "b", 0, own.subject(), allowing("b", "db").rules());
-    var packed = packer.pack(intent(List.of(own, foreign), List.of(pod(1, "web"), pod(2, "db"))), CLOUD);
+    var foreign =
+        new NetworkPolicy(own.tier(), "audit", "b", 0, own.subject(), allowing("b", "db").rules());
+    var packed =
+        packer.pack(intent(List.of(own, foreign), List.of(pod(1, "web"), pod(2, "db"))), CLOUD);
 
     var homes = new HashMap<PodIdentity, String>();
     for (var bucket : packed.buckets().values()) {
-      PolicyRecordCodec.decode(bucket.data().toArray()).pods().values().forEach(pod -> homes.put(pod, bucket.namespace()));
+      PolicyRecordCodec.decode(bucket.data().toArray())
+          .pods()
+          .values()
+          .forEach(pod -> homes.put(pod, bucket.namespace()));
     }
     assertThat(homes).isEqualTo(Map.of(pod(1, "web"), "shop", pod(2, "db"), ""));
   }
@@ -95,7 +100,8 @@ class PolicyRecordPackerTest {
     assertThat(PersistentSortedMap.changedKeysBetween(before.buckets(), after.buckets()))
         .hasSize(1);
     assertThat(after.buckets().values()).allMatch(each -> each.data().size() < 3_000);
-    assertThat(PersistentSortedMap.changedKeysBetween(before.indexes(), after.indexes())).containsExactly("shop");
+    assertThat(PersistentSortedMap.changedKeysBetween(before.indexes(), after.indexes()))
+        .containsExactly("shop");
     assertThat(after.indexes().values()).allMatch(each -> RecordCodec.payload(each).size() < 40);
   }
 
@@ -107,7 +113,9 @@ class PolicyRecordPackerTest {
         new PolicyIntent(false, false, on.policies(), on.namespaces(), on.podsByNode(), false);
 
     assertThat(packer.pack(off, CLOUD).buckets()).isEmpty();
-    assertThat(packer.pack(off, CLOUD).indexes().values()).singleElement().matches(index -> !index.enabled());
+    assertThat(packer.pack(off, CLOUD).indexes().values())
+        .singleElement()
+        .matches(index -> !index.enabled());
   }
 
   @Test

@@ -119,7 +119,8 @@ class TrustedServiceReaderTest {
     var pods = new TreeMap<String, SortedSet<ServiceSpec.Pod>>();
     IntStream.range(from, to)
         .forEach(i -> pods.put("node%04d".formatted(i), new TreeSet<>(List.of(pod(i)))));
-    return new TreeMap<>(ServiceRecordSplitter.split(TILL, new Intent.ServiceIntent(spec, pods), _ -> false));
+    return new TreeMap<>(
+        ServiceRecordSplitter.split(TILL, new Intent.ServiceIntent(spec, pods), _ -> false));
   }
 
   private static ServiceSpec till(int pods) {

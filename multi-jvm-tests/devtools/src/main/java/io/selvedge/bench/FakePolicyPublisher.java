@@ -145,7 +145,8 @@ final class FakePolicyPublisher implements AutoCloseable {
     }
     for (var index : packed.indexes().reversed().values()) {
       if (!index.equals(indexes.put(index.namespace(), index))) {
-        records.add(sign(index.subject(cluster), index.scope(), index.at(Instant.now().getEpochSecond())));
+        records.add(
+            sign(index.subject(cluster), index.scope(), index.at(Instant.now().getEpochSecond())));
       }
     }
     published = packed.buckets();

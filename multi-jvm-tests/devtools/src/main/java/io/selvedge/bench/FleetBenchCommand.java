@@ -5,6 +5,9 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.model.ImmutableCopies;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -13,7 +16,7 @@ import picocli.CommandLine.Option;
     name = "fleet",
     description =
         "Measure real connectors with thousands of emulated edges: the time of a change, idle CPU"
-            + " time, memory and recovery.",
+            + " time, memory and recovery. Then measure what an edge pays in a busy fleet.",
     footer = "  selvedge bench fleet --edges 3000 --connected 500")
 final class FleetBenchCommand extends AbstractBenchCommand {
   /** The number of pod CIDRs in the cluster CIDR of the lab. */
@@ -43,6 +46,17 @@ final class FleetBenchCommand extends AbstractBenchCommand {
       description = "Number of connectors (default: ${DEFAULT-VALUE}).")
   private int connectors = 1;
 
+  @Option(
+      names = "--only",
+      paramLabel = "ROLE",
+      description = "Measure only the connector or the edge.")
+  private @Nullable Measured only;
+
+  enum Measured {
+    CONNECTOR,
+    EDGE
+  }
+
   FleetBenchCommand() {
     super(1);
   }
@@ -62,6 +76,12 @@ final class FleetBenchCommand extends AbstractBenchCommand {
           "--edges must be from 1 to %d, --connected from 1 to %d, --connectors from 1 to 16, and --community at least 1"
               .formatted(MAX_EDGES, maxConnected));
     }
-    return new FleetBenchmark(connectors, edges, connected, community, progress);
+    var connector = new FleetBenchmark(connectors, edges, connected, community, progress);
+    return build ->
+        ImmutableCopies.concat(
+            only == Measured.EDGE ? List.of() : connector.measure(build),
+            only == Measured.CONNECTOR
+                ? List.of()
+                : new EdgeCostBenchmark(progress).measure(build));
   }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 record FleetBenchmark(
     int connectors, int edges, int connected, int communitySize, ProgressPrinter progress)
     implements Benchmark {
-  private static final String CONNECTOR = "hub";
+  static final String CONNECTOR = "hub";
   private static final int EDGES_PER_FILE = 1_000;
   private static final int CHANGES = 5;
   private static final Duration TIMEOUT = Duration.ofMinutes(15);
@@ -42,12 +42,17 @@ record FleetBenchmark(
 
   @Override
   public List<BenchmarkMeasurement> measure(GitCheckout build) {
+    return inLab(build, lab -> measure(build, lab));
+  }
+
+  /** Runs a measurement in a lab with the connectors and the two complete edges. */
+  List<BenchmarkMeasurement> inLab(GitCheckout build, GitCheckout.LabMeasurement measurement) {
     try {
       var directory = Files.createTempDirectory("selvedge-fleet");
       var file = Files.writeString(directory.resolve("lab.yaml"), lab());
       var fabric = Files.writeString(directory.resolve("fabric.yaml"), fabric());
       try {
-        return build.measureLab(directory, progress, lab -> measure(build, lab));
+        return build.measureLab(directory, progress, measurement);
       } finally {
         for (var path : List.of(file, fabric, directory)) {
           Files.delete(path);
@@ -266,7 +271,7 @@ record FleetBenchmark(
     return text.toString();
   }
 
-  private static String community(String name, Stream<String> members) {
+  static String community(String name, Stream<String> members) {
     return """
     ---
     apiVersion: fabedge.io/v1alpha1
@@ -314,7 +319,7 @@ record FleetBenchmark(
     }
   }
 
-  private void awaitServed(EmulatedAgents agents, EmulatedTunnels tunnels) throws IOException {
+  void awaitServed(EmulatedAgents agents, EmulatedTunnels tunnels) throws IOException {
     for (long start = System.nanoTime();
         agents.served() < connected;
         Await.sleep(Duration.ofSeconds(3))) {
@@ -335,14 +340,14 @@ record FleetBenchmark(
     }
   }
 
-  private static double cpuPercent(NetnsProcesses processes, Duration period) {
+  static double cpuPercent(NetnsProcesses processes, Duration period) {
     var before = processes.cpuTime();
     long start = System.nanoTime();
     Await.sleep(period);
     return processes.cpuTime().minus(before).toMillis() / secondsSince(start) / 10;
   }
 
-  private static double secondsSince(long nanos) {
+  static double secondsSince(long nanos) {
     return (System.nanoTime() - nanos) / 1e9;
   }
 }

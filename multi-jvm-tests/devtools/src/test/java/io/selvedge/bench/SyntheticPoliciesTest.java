@@ -92,7 +92,8 @@ class SyntheticPoliciesTest {
               pod.name(), pod.namespace(), pod.name(), "", List.of(address), Bytes.EMPTY));
     }
     var snapshot =
-        new TrustedPolicies.Snapshot(true, true, 0, intent.policies(), intent.namespaces(), cloud, Set.of());
+        new TrustedPolicies.Snapshot(
+            true, true, 0, intent.policies(), intent.namespaces(), cloud, Set.of());
     return new PolicyCompilerInputs(
         self,
         Map.of(self, new PolicyCompilerInputs.NodeCidrs(true, new TreeSet<>(Set.of(cidr)))),

@@ -83,6 +83,11 @@ class NetworkPolicySimulationTest {
   }
 
   @Test
+  void appliesTheSnapshotsOfTheClusterAndItsNamespacesTogether() {
+    assertThat(violation(scenario(), BugInjectionHooks.PRODUCTION)).isEmpty();
+  }
+
+  @Test
   void enforcesLastKnownPoliciesAfterOfflineRebootDuringUpdate() {
     assertThat(violation(rebootDuringUpdate(), BugInjectionHooks.PRODUCTION)).isEmpty();
   }
@@ -188,7 +193,8 @@ class NetworkPolicySimulationTest {
         snapshot.publishedAt(),
         policies,
         snapshot.namespaces(),
-        snapshot.cloudPods(), snapshot.missing());
+        snapshot.cloudPods(),
+        snapshot.missing());
   }
 
   private static BugInjectionHooks changeSnapshot(UnaryOperator<Snapshot> bug) {

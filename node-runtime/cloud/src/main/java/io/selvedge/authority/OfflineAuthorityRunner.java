@@ -2,9 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.authority;
 
-import java.util.stream.Collectors;
-import io.selvedge.model.NodePods;
-import io.selvedge.model.PodIdentity;
 import io.selvedge.actors.authority.EntityFactory;
 import io.selvedge.actors.behavior.IntentReconciler;
 import io.selvedge.actors.behavior.IntentReconciler.DesiredState;
@@ -25,11 +22,13 @@ import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.intent.manifest.LastGoodManifestsFile;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ImmutableCopies;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Payload.Revocation;
 import io.selvedge.model.Payload.TrustBundle;
+import io.selvedge.model.PodIdentity;
 import io.selvedge.model.PolicyIntent;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
@@ -46,6 +45,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Runs the authority once, without a running node, to issue the signed records that nodes need for
@@ -173,16 +173,20 @@ public final class OfflineAuthorityRunner {
                 record -> record.payload() instanceof NodeGrant grant && grant.name().equals(node))
             .map(record -> record.header().scope())
             .toList();
-    var policies = new ArrayList<>(
-        SignedRecordFilters.newest(
-            published.stream().filter(record -> isPolicyRecordFor(record, ownScopes)).toList()));
+    var policies =
+        new ArrayList<>(
+            SignedRecordFilters.newest(
+                published.stream()
+                    .filter(record -> isPolicyRecordFor(record, ownScopes))
+                    .toList()));
     var namespaces =
         SignedRecordFilters.payloads(policies, NodePods.class).stream()
             .flatMap(part -> part.pods().values().stream())
             .map(PodIdentity::namespace)
             .collect(Collectors.toSet());
     policies.removeIf(record ->
-        record.scope() instanceof ReplicationScope.OfNamespace scope && !namespaces.contains(scope.name()));
+        record.scope() instanceof ReplicationScope.OfNamespace scope
+            && !namespaces.contains(scope.name()));
     boolean fit = policies.stream().mapToLong(SignedRecord::size).sum() <= MAX_POLICY_BYTES;
     policies.stream()
         .filter(record -> fit || record.type().equals(RecordType.POLICY_INDEX))

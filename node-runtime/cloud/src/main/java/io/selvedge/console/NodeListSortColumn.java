@@ -20,6 +20,7 @@ enum NodeListSortColumn {
   RTT,
   LOSS,
   DATA,
+  OVERHEAD,
   DROPS;
 
   private static final NodeStatistics UNKNOWN =
@@ -41,7 +42,8 @@ enum NodeListSortColumn {
 
       case RTT -> current.roundTripMillis();
       case LOSS -> current.lossPercent();
-      case DATA -> measured.bytes();
+      case DATA -> measured.podBytes();
+      case OVERHEAD -> measured.selvedgeBytes();
       case DROPS -> current.policyDrops();
     };
   }

@@ -44,7 +44,6 @@ import io.selvedge.model.Problem;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.policy.PolicyRecordPacker;
-import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.trust.TrustedFabricView;
@@ -547,8 +546,7 @@ class IntentControllerTest {
   }
 
   private static List<String> policyIds(IntentReconciler reconciler) throws Exception {
-    var policies =
-        PolicyRecordPacker.unpackPolicies(reconciler.publishedPolicies());
+    var policies = PolicyRecordPacker.unpackPolicies(reconciler.publishedPolicies());
     return policies == null
         ? List.of()
         : policies.values().stream()

@@ -409,7 +409,7 @@ class ConsoleApiTest {
             IpAddress.parse(address),
             nat,
             console.now.get(),
-            new Measurements(value, value, value, value, List.of(), null)));
+            new Measurements(value, value, value, value, value, List.of(), null)));
   }
 
   private List<String> names(String view) throws IOException {

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import io.selvedge.model.ReplicationScope;
 import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsType;
 import io.selvedge.dns.message.DomainName;
@@ -10,6 +9,7 @@ import io.selvedge.dns.message.Rcode;
 import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.paths.PathHealth;
@@ -104,8 +104,8 @@ public final class SimulatedDnsChecks {
   }
 
   /**
-   * Checks that the DNS answers of each node list exactly the running pods in the cloud and on its peers. Returns the problem, or
-   * null if there is none.
+   * Checks that the DNS answers of each node list exactly the running pods in the cloud and on its
+   * peers. Returns the problem, or null if there is none.
    */
   public @Nullable String checkAnswers() {
     var desiredNodes = world.declaredNodes();
@@ -138,7 +138,12 @@ public final class SimulatedDnsChecks {
     var replica = node.replica();
     var grant = replica == null ? null : replica.view().nodeGrant(owner.subject());
     return world.mayConnect(node.number(), owner.number())
-        || (replica != null && grant != null && replica.view().subscriptions(node.subject()).covers(new ReplicationScope.OfNode(owner.subject())));
+        || (replica != null
+            && grant != null
+            && replica
+                .view()
+                .subscriptions(node.subject())
+                .covers(new ReplicationScope.OfNode(owner.subject())));
   }
 
   private static ServiceDnsSnapshot headless(ServiceDnsSnapshot facts, int service) {

@@ -2,8 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.check;
 
-import java.util.Map;
-import java.util.HashMap;
 import io.selvedge.driver.memory.MemoryPolicyTable;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -17,6 +15,8 @@ import io.selvedge.plan.policy.PolicyEvaluatedFlow.End;
 import io.selvedge.plan.policy.PolicyEvaluator;
 import io.selvedge.plan.policy.PolicyPodAttributes;
 import io.selvedge.sim.ike.OverlayPacket;
+import io.selvedge.sim.net.LinkFaults;
+import io.selvedge.sim.scenario.ScenarioEvent;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimHostPolicyTable;
 import io.selvedge.sim.world.SimHostPolicyTable.Sandbox;
@@ -25,8 +25,10 @@ import io.selvedge.sim.world.SimPolicyChangeGenerator;
 import io.selvedge.sim.world.SimulatedFabric;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
@@ -46,7 +48,6 @@ public final class SimulatedPolicyChecks {
    */
   private static final long OPEN_TIMEOUT_MILLIS = 8_000;
 
-  private static final boolean STRICT = true;
   private final SimulatedFabric world;
   private final List<TrackedTable> tables = new ArrayList<>();
   private final Map<Version, PolicyEvaluator> evaluators = new HashMap<>();
@@ -143,9 +144,12 @@ public final class SimulatedPolicyChecks {
           tracked.lostRecords &= resources.equals(tracked.resources);
           tracked.resources = resources;
           tracked.open = open;
-          for (var namespace : open.stream().map(each -> each.pod().namespace()).distinct().toList()) {
+          for (var namespace :
+              open.stream().map(each -> each.pod().namespace()).distinct().toList()) {
             checkVersion(node, tracked, namespace);
-            if (!tracked.lostRecords && !resources.isEmpty() && world.policies().isListed(node, namespace)) {
+            if (!tracked.lostRecords
+                && !resources.isEmpty()
+                && world.policies().isListed(node, namespace)) {
               tracked.namespaces.add(namespace);
             }
           }
@@ -160,7 +164,9 @@ public final class SimulatedPolicyChecks {
   private void checkPodsStart(SimNode node, TrackedTable tracked) {
     long now = world.timeline().now();
     tracked.namespaces.removeIf(namespace -> !world.policies().isListed(node, namespace));
-    boolean waits = tracked.closed.stream().anyMatch(each -> tracked.namespaces.contains(each.pod().namespace()));
+    boolean waits =
+        tracked.closed.stream()
+            .anyMatch(each -> tracked.namespaces.contains(each.pod().namespace()));
     var plan = waits ? appliedPlan(node) : null;
     if (plan == null || plan.cni().isEmpty()) {
       tracked.closedSince = now;
@@ -169,6 +175,15 @@ public final class SimulatedPolicyChecks {
           "pods start with the last known policies",
           "node %d has had closed pods since %d ms".formatted(node.number(), tracked.closedSince));
     }
+  }
+
+  private boolean hasFaults() {
+    return !world.scenario().links().equals(LinkFaults.NONE)
+        || !world.scenario().events().stream()
+            .allMatch(each ->
+                each instanceof ScenarioEvent.PolicyApplied
+                    || each instanceof ScenarioEvent.PolicyDeleted
+                    || each instanceof ScenarioEvent.SandboxStarted);
   }
 
   private static boolean isOpen(SimHostPolicyTable host, Sandbox sandbox) {
@@ -207,16 +222,19 @@ public final class SimulatedPolicyChecks {
 
   /**
    * Checks that one version explains the verdicts for a namespace, and that it is not an older
-   * version. An interrupted download may combine two versions of the cluster and the namespace.
+   * version. A download that a fault interrupts may combine two versions of the cluster and the
+   * namespace.
    */
   private void checkVersion(SimNode node, TrackedTable tracked, String namespace) {
-    var open = tracked.open.stream().filter(each -> each.pod().namespace().equals(namespace)).toList();
+    var open =
+        tracked.open.stream().filter(each -> each.pod().namespace().equals(namespace)).toList();
     int count = world.policies().versions().size();
     int oldest = tracked.oldestVersions.getOrDefault(namespace, 0);
     for (int first = oldest; first < count; first++) {
-      for (int second = first; second < (STRICT ? first + 1 : count); second++) {
+      for (int second = first; second < (hasFaults() ? count : first + 1); second++) {
         if (findDifference(node, open, new Version(first, second)) == null
-            || (first != second && findDifference(node, open, new Version(second, first)) == null)) {
+            || (first != second
+                && findDifference(node, open, new Version(second, first)) == null)) {
           tracked.oldestVersions.put(namespace, tracked.lostRecords ? 0 : first);
           return;
         }
@@ -404,17 +422,26 @@ public final class SimulatedPolicyChecks {
   }
 
   private PolicyEvaluator evaluator(Version version) {
-    return evaluators.computeIfAbsent(version, _ -> {
-      var cluster = world.policies().versions().get(version.cluster());
-      var policies = new TreeMap<>(cluster.policies());
-      policies.values().removeIf(each -> !each.namespace().isEmpty());
-      world.policies().versions().get(version.namespace()).policies().forEach((id, each) -> {
-        if (!each.namespace().isEmpty()) {
-          policies.put(id, each);
-        }
-      });
-      return PolicyEvaluator.of(new PolicyIntent(cluster.enabled(), true, policies, cluster.namespaces(), new TreeMap<>(), false));
-    });
+    return evaluators.computeIfAbsent(
+        version,
+        _ -> {
+          var cluster = world.policies().versions().get(version.cluster());
+          var policies = new TreeMap<>(cluster.policies());
+          policies.values().removeIf(each -> !each.namespace().isEmpty());
+          world
+              .policies()
+              .versions()
+              .get(version.namespace())
+              .policies()
+              .forEach((id, each) -> {
+                if (!each.namespace().isEmpty()) {
+                  policies.put(id, each);
+                }
+              });
+          return PolicyEvaluator.of(
+              new PolicyIntent(
+                  cluster.enabled(), true, policies, cluster.namespaces(), new TreeMap<>(), false));
+        });
   }
 
   private static End end(Sandbox sandbox) {

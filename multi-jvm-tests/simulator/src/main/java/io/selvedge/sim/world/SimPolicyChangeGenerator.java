@@ -88,7 +88,8 @@ public final class SimPolicyChangeGenerator {
   /** Returns whether the API server lists a pod of a namespace on a node. */
   public boolean isListed(SimNode node, String namespace) {
     var pods = written.podsByNode().get(SimAuthority.name(node.number()));
-    return pods != null && pods.values().stream().anyMatch(pod -> pod.namespace().equals(namespace));
+    return pods != null
+        && pods.values().stream().anyMatch(pod -> pod.namespace().equals(namespace));
   }
 
   void start() {

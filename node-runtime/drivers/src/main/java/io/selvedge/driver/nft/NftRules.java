@@ -94,6 +94,7 @@ final class NftRules {
     rules.masquerade();
     rules.narrowPathChain();
     rules.rawOutputChain();
+    NftTrafficCounters.addTo(table, names(fixed.tunnelDevices()));
     var translation = fixed.translation();
     if (translation != null) {
       new OverlayPrefixNatRules(translation).addTo(table);

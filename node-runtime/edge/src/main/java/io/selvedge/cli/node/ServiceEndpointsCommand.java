@@ -28,7 +28,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Show which pods receive a node's connections to a Kubernetes service. Also shows the"
           + " topology rule that selected these endpoints and why the",
-      "other endpoints were not selected. Exits with 1 if a port has no usable endpoint."
+      "other endpoints were not selected. Exits with 1 if a port has no usable endpoint.",
+      "An edge does not know the endpoints outside its Communities, but a cloud node does."
     },
     footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
 public final class ServiceEndpointsCommand extends CliCommand {

@@ -34,7 +34,8 @@ public record NodeStatistics(
    * The values that a node sends about itself.
    *
    * @param roundTripMillis the round-trip time of the fastest working tunnel to a connector
-   * @param bytes the traffic through the node's tunnels in the last 24 hours
+   * @param podBytes the pod traffic through the node's tunnels in the last 24 hours
+   * @param selvedgeBytes Selvedge's own traffic in that time
    * @param policyDrops the packets that network policies have denied in the last 10 minutes
    * @param uplinks the configured uplinks, with the usage of those that are metered
    * @param firewall the node's firewall fault, which may block the queries for it
@@ -42,12 +43,13 @@ public record NodeStatistics(
   public record Measurements(
       @Nullable Long roundTripMillis,
       @Nullable Long lossPercent,
-      @Nullable Long bytes,
+      @Nullable Long podBytes,
+      @Nullable Long selvedgeBytes,
       @Nullable Long policyDrops,
       List<NodeStatus.Uplink> uplinks,
       @Nullable Problem firewall) {
     public static final Measurements NONE =
-        new Measurements(null, null, null, null, List.of(), null);
+        new Measurements(null, null, null, null, null, List.of(), null);
   }
 
   /** The statistics of all nodes, by name. */

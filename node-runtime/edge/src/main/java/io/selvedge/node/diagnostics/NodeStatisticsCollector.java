@@ -4,7 +4,7 @@ package io.selvedge.node.diagnostics;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.nft.NftTrafficCounters;
 import io.selvedge.json.Json;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
@@ -18,8 +18,6 @@ import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.SlidingWindowCounter;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.replication.trust.TrustedFabricView;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +56,6 @@ public final class NodeStatisticsCollector {
   private static final int SAVE_MINUTES = 30;
 
   private final NodeStatusRegistry status;
-  private final SlidingWindowCounter bytes = new SlidingWindowCounter(Duration.ofDays(1));
   private final SlidingWindowCounter drops = new SlidingWindowCounter(Duration.ofMinutes(10));
   private final Map<IpAddress, Received> received = new ConcurrentHashMap<>();
 
@@ -85,29 +82,14 @@ public final class NodeStatisticsCollector {
    * @param file keeps the data volume across restarts of the agent
    */
   public void sample(Path file) {
-    synchronized (bytes) {
-      try {
-        bytes.restore(Files.readString(file));
-      } catch (IOException | NumberFormatException unreadable) {
-        LOG.debug("found no earlier data volume", unreadable);
-      }
-    }
+    status.traffic().start(file, NftTrafficCounters::read);
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> status.traffic().save(file)));
     for (long minute = 0; !Thread.currentThread().isInterrupted(); minute++) {
       var _ = measure();
       if (minute % SAVE_MINUTES == 0) {
-        save(file);
+        status.traffic().save(file);
       }
       LockSupport.parkNanos(INTERVAL.toNanos());
-    }
-  }
-
-  private void save(Path file) {
-    synchronized (bytes) {
-      try {
-        AtomicFile.write(file, bytes.save());
-      } catch (IOException failed) {
-        LOG.debug("failed to save the data volume", failed);
-      }
     }
   }
 
@@ -228,37 +210,19 @@ public final class NodeStatisticsCollector {
     long now = MonotonicClock.nowMillis();
     var denied = status.policyDrops();
     var link = status.link();
-    synchronized (bytes) {
-      try {
-        bytes.add(
-            tunnelBytes(Files.readString(Path.of("/proc/net/dev"))), System.currentTimeMillis());
-        if (!denied.isEmpty()) {
-          drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
-        }
-        return new Measurements(
-            link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
-            link.isMeasured() ? Math.round(100 * link.loss()) : null,
-            bytes.sum(),
-            denied.isEmpty() ? null : drops.sum(),
-            status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
-            status.problems().get(LocalNodeHealth.FIREWALL));
-      } catch (IOException unreadable) {
-        LOG.debug("failed to measure this node", unreadable);
-        return Measurements.NONE;
+    var volume = status.traffic().measure();
+    synchronized (drops) {
+      if (!denied.isEmpty()) {
+        drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
       }
+      return new Measurements(
+          link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
+          link.isMeasured() ? Math.round(100 * link.loss()) : null,
+          volume == null ? null : volume.lastDay().pods(),
+          volume == null ? null : volume.lastDay().selvedge(),
+          denied.isEmpty() ? null : drops.sum(),
+          status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
+          status.problems().get(LocalNodeHealth.FIREWALL));
     }
-  }
-
-  /** Returns the received and sent bytes of the tunnel devices, from the text of /proc/net/dev. */
-  static long tunnelBytes(String devices) {
-    return devices
-        .lines()
-        .map(line -> line.strip().split("[: ]+", -1))
-        // Only a connector with workers has ipsec8. On an edge, the packets of ipsec2 pass
-        // another device too.
-        .filter(
-            fields -> fields[0].matches(devices.contains("ipsec8:") ? "ipsec\\d+" : "ipsec[01]"))
-        .mapToLong(fields -> Long.parseLong(fields[1]) + Long.parseLong(fields[9]))
-        .sum();
   }
 }

@@ -52,6 +52,11 @@ enum Metric {
       "peer"),
 
   UPLINK(Type.GAUGE, "1 for each configured uplink, labeled with its state", "device", "state"),
+  TRAFFIC_BYTES(
+      Type.GAUGE,
+      "Bytes that `pods` and `selvedge` itself have sent and received through tunnels since the"
+          + " installation, with estimated headers; a power loss loses up to 30 minutes",
+      "source"),
   UPLINK_USED_BYTES(
       Type.GAUGE,
       "Bytes transferred over a metered uplink in the current monthly period",

@@ -52,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  * never wait for an actor.
  */
 public final class NodeStatusRegistry {
+  private final TrafficMeter traffic = new TrafficMeter();
   private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
       new AtomicReference<>(Map.of());
   private final AtomicBoolean gossipRequested = new AtomicBoolean();
@@ -410,6 +411,10 @@ public final class NodeStatusRegistry {
    */
   public void registerQueue(String queue, Supplier<QueueStats> backlog) {
     queues.put(queue, backlog);
+  }
+
+  public TrafficMeter traffic() {
+    return traffic;
   }
 
   /** Sets the source of the number of packets that the firewall has dropped. */

@@ -10,16 +10,19 @@ import java.util.stream.Stream;
 public final class SlidingWindowCounter {
   private final Duration period;
   private final TreeMap<Long, Long> byMinute = new TreeMap<>();
-  private long last = Long.MAX_VALUE;
+  private long last = -1;
+  private long total;
 
   public SlidingWindowCounter(Duration period) {
     this.period = period;
   }
 
-  /** Records a reading of the counter. The first reading, and one after a reset, add nothing. */
+  /** Records a reading of the counter, which may have been reset. The first one adds nothing. */
   public void add(long counter, long nowMillis) {
-    if (counter > last) {
-      byMinute.merge(nowMillis / 60_000, counter - last, Long::sum);
+    if (last >= 0 && counter != last) {
+      long growth = counter > last ? counter - last : counter;
+      byMinute.merge(nowMillis / 60_000, growth, Long::sum);
+      total += growth;
     }
     last = counter;
     byMinute.headMap(nowMillis / 60_000 - period.toMinutes()).clear();
@@ -27,7 +30,7 @@ public final class SlidingWindowCounter {
 
   /** Returns the state for {@link #restore}. */
   public String save() {
-    var text = new StringBuilder().append(last);
+    var text = new StringBuilder().append(last).append(' ').append(total);
     byMinute.forEach(
         (minute, growth) -> text.append(' ').append(minute).append(' ').append(growth));
     return text.toString();
@@ -37,9 +40,15 @@ public final class SlidingWindowCounter {
   public void restore(String saved) {
     var numbers = Stream.of(saved.split(" ", -1)).mapToLong(Long::parseLong).toArray();
     last = numbers[0];
-    for (int i = 2; i < numbers.length; i += 2) {
+    total = numbers.length > 1 ? numbers[1] : 0;
+    for (int i = 3; i < numbers.length; i += 2) {
       byMinute.put(numbers[i - 1], numbers[i]);
     }
+  }
+
+  /** Returns the growth since the first reading, including that before {@link #restore}. */
+  public long total() {
+    return total;
   }
 
   public long sum() {

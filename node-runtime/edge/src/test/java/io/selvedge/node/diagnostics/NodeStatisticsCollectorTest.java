@@ -6,12 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.selvedge.driver.nft.NftTrafficCounters;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.SlidingWindowCounter;
+import io.selvedge.node.status.TrafficMeter;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.record.SignedEnvelope;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +22,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class NodeStatisticsCollectorTest {
   private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 2);
@@ -30,10 +34,11 @@ class NodeStatisticsCollectorTest {
 
   @Test
   void healthyEdgeSendsOneSmallDatagramHoweverOftenTheConsoleReads() {
+    edgeStatus.traffic().start(Path.of("absent"), () -> new NftTrafficCounters(1, 2));
     await().until(() -> statistics().measuredAt() != null);
     assertThat(cloud.refresh(fabric.address(1))).isFalse();
 
-    assertThat(statistics().measured().bytes()).isNotNull();
+    assertThat(statistics().measured().selvedgeBytes()).isNotNull();
     assertThat(sentByEdge).singleElement().matches(datagram -> datagram.size() < 300);
   }
 
@@ -79,17 +84,25 @@ class NodeStatisticsCollectorTest {
   }
 
   @Test
-  void countsOnlyTunnelDevices() {
-    assertThat(
-            NodeStatisticsCollector.tunnelBytes(
-                """
-                Inter-|   Receive
-                  eth0: 900 9 0 0 0 0 0 0 900 9 0 0 0 0 0 0
-                ipsec0:12345678 9 0 0 0 0 0 0 20 9 0 0 0 0 0 0
-                ipsec1: 1 9 0 0 0 0 0 0 300 9 0 0 0 0 0 0
-                ipsec-forward: 7 9 0 0 0 0 0 0 7 9 0 0 0 0 0 0
-                """))
-        .isEqualTo(12_345_999);
+  void retainsTrafficAcrossRestartsOfTheAgentAndTheHost(@TempDir Path directory) {
+    var file = directory.resolve("data-volume");
+    var first = new TrafficMeter();
+    first.start(
+        file,
+        List.of(new NftTrafficCounters(0, 0), new NftTrafficCounters(900, 40)).iterator()::next);
+    var _ = first.measure();
+    first.save(file);
+
+    var second = new TrafficMeter();
+    second.start(
+        file,
+        List.of(new NftTrafficCounters(1_000, 50), new NftTrafficCounters(5, 7)).iterator()::next);
+    assertThat(second.measure())
+        .extracting(TrafficMeter.Volume::total)
+        .isEqualTo(new NftTrafficCounters(1_000, 50));
+    assertThat(second.measure())
+        .extracting(TrafficMeter.Volume::total)
+        .isEqualTo(new NftTrafficCounters(1_005, 57));
   }
 
   @Test

@@ -651,7 +651,8 @@ class PodConnectionDiagnosticsTest {
     });
     long publishedAt = Instant.now().getEpochSecond() - 600;
     var snapshot =
-        new TrustedPolicies.Snapshot(true, false, publishedAt, policies, Map.of(), cloudPods, Set.of());
+        new TrustedPolicies.Snapshot(
+            true, false, publishedAt, policies, Map.of(), cloudPods, Set.of());
     return new PolicyEnforcementState(
         modes.getOrDefault(node, Mode.ENFORCING),
         new TrustedPolicies(snapshot, false, nodePods, Map.of()),

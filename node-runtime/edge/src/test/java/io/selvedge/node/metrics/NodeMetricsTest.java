@@ -14,6 +14,7 @@ import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.DroppedTrafficPrefixes;
 import io.selvedge.driver.nft.NftCounter;
+import io.selvedge.driver.nft.NftTrafficCounters;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -319,6 +320,9 @@ class NodeMetricsTest {
   }
 
   private PrometheusScrape scrape(DropCounters drops) {
+    statusRegistry
+        .traffic()
+        .start(enrollmentDir.resolve("absent"), () -> new NftTrafficCounters(1, 2));
     var metrics =
         new NodeMetrics(
             statusRegistry,

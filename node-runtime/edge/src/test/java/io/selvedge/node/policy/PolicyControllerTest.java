@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.policy;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.driver.RunningPodLister;
@@ -38,6 +37,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -98,6 +98,25 @@ class PolicyControllerTest {
     updating = false;
     deliver();
     assertThat(isOpen(WEB)).isTrue();
+    assertThat(status.problems().all()).isEmpty();
+  }
+
+  @Test
+  void blocksAndNamesNewPodUntilThePoliciesOfItsNamespaceArrive() {
+    var complete = snapshot;
+    snapshot = new Snapshot(true, true, 1, Map.of(), Map.of(), Map.of(), Set.of("shop"));
+    deliver();
+    attach(DB);
+    advance(60_000);
+    assertThat(isOpen(DB)).isFalse();
+    assertThat(status.problems().faults().get("policy"))
+        .asString()
+        .contains("shop/db", "have not arrived");
+
+    snapshot = complete;
+    deliver();
+    assertThat(isOpen(DB)).isTrue();
+    assertThat(reaches(DB)).isFalse();
     assertThat(status.problems().all()).isEmpty();
   }
 

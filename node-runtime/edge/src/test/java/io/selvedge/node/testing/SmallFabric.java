@@ -14,7 +14,6 @@ import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PolicyIntent;
-import io.selvedge.model.PolicySnapshotIndex;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;

@@ -8,7 +8,8 @@ import { NodeAge, NodeStatus, Status, TunnelStatus, formatBytes, formatCount } f
 
 export const NODE_SORT_KEYS = {
   Node: 'name', State: 'state', Site: 'site', Version: 'version', 'Public address': 'address', NAT: 'nat',
-  'Round trip': 'rtt', Loss: 'loss', 'Data, 24 h': 'data', 'Policy drops, 10 min': 'drops',
+  'Round trip': 'rtt', Loss: 'loss', 'Pod data, 24 h': 'data', 'Selvedge data, 24 h': 'overhead',
+  'Policy drops, 10 min': 'drops',
 };
 const NAT_NAMES = {
   none: 'None', untested: 'Yes, untested', 'port-preserving': 'Port-preserving', 'port-changing': 'Port-changing', symmetric: 'Symmetric',
@@ -25,7 +26,8 @@ export function statisticsOf({ state, statistics }) {
     NAT: NAT_NAMES[nat],
     'Round trip': show(current.roundTripMillis, (millis) => `${millis ? formatCount(millis) : '<1'} ms`),
     Loss: show(current.lossPercent, (percent) => highlight(`${percent}%`, percent >= 5)),
-    'Data, 24 h': show(measured.bytes, formatBytes),
+    'Pod data, 24 h': show(measured.podBytes, formatBytes),
+    'Selvedge data, 24 h': show(measured.selvedgeBytes, formatBytes),
     'Policy drops, 10 min': show(current.policyDrops, (packets) => highlight(formatCount(packets), packets > 0)),
   };
 }
