@@ -133,7 +133,7 @@ class EndToEndIT {
   }
 
   @Test
-  void sendsNothingReadableWithoutTheTunnelAndNamesThePort() throws IOException {
+  void sendsNothingReadableWithoutTheTunnelAndNamesTheFirewall() throws IOException {
     lab.netns("edge1")
         .nft(
             "table inet strict { chain in { type filter hook input priority 0; udp dport 4520 drop;"
@@ -141,8 +141,10 @@ class EndToEndIT {
     try (var capture = new RelayPacketCapture(lab, CONNECTORS)) {
       fabric.daemon("edge1", "e2e").destroyForcibly();
       until(
-          "edge1 names the port",
-          () -> String.valueOf(fabric.status("edge1").tunnel("edge2")).contains("4520"));
+          "edge1 names the firewall",
+          () ->
+              String.valueOf(fabric.status("edge1").tunnel("edge2"))
+                  .contains("table inet strict) blocks relayed traffic"));
       assertThat(
               lab.netns("edge1-a")
                   .run(

@@ -89,6 +89,9 @@ edge2  | ip link set eth0 down                                              | pa
       fabric.logMeasurement(doctor.get());
       assertThat(problems(doctor.get()).getFirst()).hasSizeLessThanOrEqualTo(140);
 
+      if (doctor.get().contains("run 'selvedge doctor' on the node")) {
+        doctor.set(selvedgeOn(node, "doctor")); // The firewall also blocks the cloud's query.
+      }
       var printed = doctor.get().lines().filter(line -> line.startsWith(COMMAND)).findFirst();
       shell.accept(action == null ? printed.orElseThrow().substring(COMMAND.length()) : action);
       awaitNoProblem();
@@ -154,8 +157,12 @@ edge2  | ip link set eth0 down                                              | pa
   }
 
   private static String selvedge(String... words) {
+    return selvedgeOn("cloud1", words);
+  }
+
+  private static String selvedgeOn(String node, String... words) {
     var arguments = new ArrayList<>(List.of(words));
-    arguments.add("--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf"));
+    arguments.add("--config=" + fabric.lab().files().resolve("nodes/" + node + "/node.conf"));
     return ProcessRunner.run(JvmCommand.of(DevTools.class.getName(), arguments), "").out();
   }
 }

@@ -148,7 +148,15 @@ class UplinksIT {
     fabric.lab().applyManifests(Files.writeString(directory.resolve("fabric.yaml"), both));
     until(
         "edge2 knows the IPv6 address of the connector",
-        () -> swanctl("edge2", "--list-conns").contains("2001:db8:1:"));
+        () ->
+            fabric
+                .run(
+                    "edge2",
+                    "sh",
+                    "-c",
+                    "cat %s/data/records/* | od -An -v -tx1 | tr -d ' \\n'"
+                        .formatted(files("edge2")))
+                .contains("1210" + "20010db8000100000000000000000002")); // a ConnectorProto field
 
     drop("box-office", "meta nfproto ipv4");
     awaitConnectorEndpoint("2001:db8:1::2[4500]");
@@ -309,14 +317,10 @@ class UplinksIT {
   }
 
   private String listSas(String node) {
-    return swanctl(node, "--list-sas");
-  }
-
-  private String swanctl(String node, String option) {
     return fabric.run(
         node,
         "swanctl",
-        option,
+        "--list-sas",
         "--uri",
         "unix://" + files(node).resolve("data/charon/charon.vici"));
   }
