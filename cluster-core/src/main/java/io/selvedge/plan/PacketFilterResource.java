@@ -45,6 +45,7 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
    * @param overlay whether the node has the {@link KernelIpResource.OverlayDevice}
    * @param translation the addresses that the node rewrites in the overlay; null except on the
    *     connectors of a cluster with translated CIDRs
+   * @param probeAddresses the local addresses of the health probes
    */
   record FixedRules(
       SortedSet<String> tunnelDevices,
@@ -57,7 +58,8 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
       SortedSet<Cidr> protectedCidrs,
       SortedSet<IpAddress> rateLimitExempt,
       boolean overlay,
-      @Nullable OverlayAddressTranslation translation)
+      @Nullable OverlayAddressTranslation translation,
+      List<IpAddress> probeAddresses)
       implements PacketFilterResource {
     public FixedRules {
       rateLimitExempt = ImmutableCopies.sortedSet(rateLimitExempt);
@@ -88,7 +90,8 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
           protectedCidrs,
           rateLimitExempt,
           false,
-          null);
+          null,
+          List.of());
     }
 
     /**
@@ -117,7 +120,8 @@ public sealed interface PacketFilterResource extends HostNetworkResource {
           allProtected,
           rateLimitExempt,
           withOverlay,
-          translated);
+          translated,
+          probeAddresses);
     }
 
     public boolean limitsTcpRate() {

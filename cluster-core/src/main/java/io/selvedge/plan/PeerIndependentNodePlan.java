@@ -44,6 +44,7 @@ record PeerIndependentNodePlan(
     boolean connector = own != null && own.payload().isConnector();
     addFailClosedRules(
         settings,
+        own,
         config,
         connector,
         otherCni ? new TreeSet<>() : prefixes(settings.payload()),
@@ -107,6 +108,7 @@ record PeerIndependentNodePlan(
    */
   private static void addFailClosedRules(
       TrustedPayload<FabricSettings> settings,
+      @Nullable TrustedPayload<NodeGrant> own,
       HostNetworkSettings config,
       boolean connector,
       SortedSet<Cidr> protectedCidrs,
@@ -148,7 +150,10 @@ record PeerIndependentNodePlan(
                 config.authorityPorts(),
                 connector && payload.hasStandby(),
                 protectedCidrs,
-                rateLimitExempt),
+                rateLimitExempt,
+                false,
+                null,
+                own == null ? List.of() : payload.cloud().probeAddresses(own.payload())),
             reason));
 
     if (config.supports(payload.fabricCidr())) {

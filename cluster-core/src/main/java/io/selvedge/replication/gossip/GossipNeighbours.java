@@ -199,8 +199,8 @@ final class GossipNeighbours {
         selected,
         effects);
     updateHasCloud(effects.now);
-    // A cloud node confirms what it pushes, so its edges need not poll each other.
-    if ((revision() != lastRevision && !hasCloud) || differs()) {
+    // A cloud node confirms what it pushes, so neither it nor its edges need random polls.
+    if ((revision() != lastRevision && !hasCloud && !replicated.all()) || differs()) {
       lastChangeTick = effects.tick;
     }
     lastRevision = revision();

@@ -94,7 +94,7 @@ final class NftRules {
     rules.masquerade();
     rules.narrowPathChain();
     rules.rawOutputChain();
-    NftTrafficCounters.addTo(table, names(fixed.tunnelDevices()));
+    NftTrafficCounters.addTo(table, names(fixed.tunnelDevices()), fixed.probeAddresses());
     var translation = fixed.translation();
     if (translation != null) {
       new OverlayPrefixNatRules(translation).addTo(table);

@@ -3,8 +3,10 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.driver.CommandRunner;
+import io.selvedge.model.IpAddress;
 import io.selvedge.plan.HostNetworkSettings;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -41,17 +43,26 @@ public record NftTrafficCounters(long pods, long selvedge) {
     return counter == null ? 0 : counter.bytes() + TUNNEL_OVERHEAD * counter.packets();
   }
 
-  static void addTo(NftTable.Builder table, String tunnelDevices) {
+  static void addTo(NftTable.Builder table, String tunnelDevices, List<IpAddress> probeAddresses) {
     List.of(CONTROL, PODS, SETUP).forEach(table::counter);
     var control = " counter name \"" + CONTROL + "\" accept";
     var setup = " counter name \"" + SETUP + "\" accept";
     var endToEnd = "udp dport %d @th,64,32 != 0".formatted(HostNetworkSettings.END_TO_END_PORT);
-    table.chain(
-        "count_tunnelled",
-        endToEnd + " counter name \"" + PODS + "\" accept",
-        "IP saddr @fabricN IP daddr @fabricN" + control,
-        "meta l4proto { icmp, icmpv6 } IP dscp 0x05" + control,
-        "counter name \"" + PODS + "\"");
+    var pods = "counter name \"" + PODS + "\" accept";
+    var rules =
+        new ArrayList<>(
+            List.of(endToEnd + " " + pods, "IP saddr @fabricN IP daddr @fabricN" + control));
+    for (var address : probeAddresses) {
+      for (var side : List.of("saddr", "daddr")) {
+        rules.add(
+            NftTable.forFamily(
+                    "meta l4proto { icmp, icmpv6 } IP %s %s".formatted(side, address),
+                    address.isV6())
+                + control);
+      }
+    }
+    rules.add(pods);
+    table.chain("count_tunnelled", rules);
     table.chain(
         "count_setup",
         "udp dport 500" + setup,

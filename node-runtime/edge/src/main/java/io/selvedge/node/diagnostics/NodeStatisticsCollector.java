@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
@@ -56,6 +57,7 @@ public final class NodeStatisticsCollector {
   private static final int SAVE_MINUTES = 30;
 
   private final NodeStatusRegistry status;
+  private final TrafficMeter traffic = new TrafficMeter(NftTrafficCounters::read);
   private final SlidingWindowCounter drops = new SlidingWindowCounter(Duration.ofMinutes(10));
   private final Map<IpAddress, Received> received = new ConcurrentHashMap<>();
 
@@ -82,12 +84,18 @@ public final class NodeStatisticsCollector {
    * @param file keeps the data volume across restarts of the agent
    */
   public void sample(Path file) {
-    status.traffic().start(file, NftTrafficCounters::read);
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> status.traffic().save(file)));
+    traffic.restore(file);
+    status
+        .traffic()
+        .set(() -> {
+          var total = traffic.measure().total();
+          return new TreeMap<>(Map.of("pods", total.pods(), "selvedge", total.selvedge()));
+        });
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> traffic.save(file)));
     for (long minute = 0; !Thread.currentThread().isInterrupted(); minute++) {
       var _ = measure();
       if (minute % SAVE_MINUTES == 0) {
-        status.traffic().save(file);
+        traffic.save(file);
       }
       LockSupport.parkNanos(INTERVAL.toNanos());
     }
@@ -210,7 +218,7 @@ public final class NodeStatisticsCollector {
     long now = MonotonicClock.nowMillis();
     var denied = status.policyDrops();
     var link = status.link();
-    var volume = status.traffic().measure();
+    var volume = traffic.measure();
     synchronized (drops) {
       if (!denied.isEmpty()) {
         drops.add(denied.getOrDefault("ingress", 0L) + denied.getOrDefault("egress", 0L), now);
@@ -218,8 +226,8 @@ public final class NodeStatisticsCollector {
       return new Measurements(
           link.isMeasured() ? Math.round(link.roundTripMillis()) : null,
           link.isMeasured() ? Math.round(100 * link.loss()) : null,
-          volume == null ? null : volume.lastDay().pods(),
-          volume == null ? null : volume.lastDay().selvedge(),
+          volume.lastDay().pods(),
+          volume.lastDay().selvedge(),
           denied.isEmpty() ? null : drops.sum(),
           status.uplinks().stream().map(NodeStatusBuilder::uplink).toList(),
           status.problems().get(LocalNodeHealth.FIREWALL));

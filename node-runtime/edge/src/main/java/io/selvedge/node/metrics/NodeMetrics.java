@@ -142,11 +142,7 @@ public record NodeMetrics(
     text.family(Metric.UPLINK);
     uplinks.forEach(uplink -> text.add(1, uplink.device(), EnumNames.lower(uplink.use())));
     text.family(Metric.TRAFFIC_BYTES);
-    var volume = statusRegistry.traffic().measure();
-    if (volume != null) {
-      text.add(volume.total().pods(), "pods");
-      text.add(volume.total().selvedge(), "selvedge");
-    }
+    statusRegistry.traffic().get().get().forEach((source, bytes) -> text.add(bytes, source));
     text.family(Metric.UPLINK_USED_BYTES);
     uplinks.forEach(uplink ->
         Stream.ofNullable(uplink.usage())

@@ -52,7 +52,8 @@ import org.jspecify.annotations.Nullable;
  * never wait for an actor.
  */
 public final class NodeStatusRegistry {
-  private final TrafficMeter traffic = new TrafficMeter();
+  private final AtomicReference<Supplier<Map<String, Long>>> traffic =
+      new AtomicReference<>(Map::of);
   private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
       new AtomicReference<>(Map.of());
   private final AtomicBoolean gossipRequested = new AtomicBoolean();
@@ -413,7 +414,8 @@ public final class NodeStatusRegistry {
     queues.put(queue, backlog);
   }
 
-  public TrafficMeter traffic() {
+  /** Returns the source of the total bytes of {@code pods} and of {@code selvedge} itself. */
+  public AtomicReference<Supplier<Map<String, Long>>> traffic() {
     return traffic;
   }
 

@@ -11,7 +11,6 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.SlidingWindowCounter;
-import io.selvedge.node.status.TrafficMeter;
 import io.selvedge.node.testing.SmallFabric;
 import io.selvedge.replication.record.SignedEnvelope;
 import java.nio.file.Path;
@@ -34,7 +33,6 @@ class NodeStatisticsCollectorTest {
 
   @Test
   void healthyEdgeSendsOneSmallDatagramHoweverOftenTheConsoleReads() {
-    edgeStatus.traffic().start(Path.of("absent"), () -> new NftTrafficCounters(1, 2));
     await().until(() -> statistics().measuredAt() != null);
     assertThat(cloud.refresh(fabric.address(1))).isFalse();
 
@@ -86,17 +84,19 @@ class NodeStatisticsCollectorTest {
   @Test
   void retainsTrafficAcrossRestartsOfTheAgentAndTheHost(@TempDir Path directory) {
     var file = directory.resolve("data-volume");
-    var first = new TrafficMeter();
-    first.start(
-        file,
-        List.of(new NftTrafficCounters(0, 0), new NftTrafficCounters(900, 40)).iterator()::next);
+    var first =
+        new TrafficMeter(
+            List.of(new NftTrafficCounters(0, 0), new NftTrafficCounters(900, 40)).iterator()
+                ::next);
+    first.restore(file);
     var _ = first.measure();
     first.save(file);
 
-    var second = new TrafficMeter();
-    second.start(
-        file,
-        List.of(new NftTrafficCounters(1_000, 50), new NftTrafficCounters(5, 7)).iterator()::next);
+    var second =
+        new TrafficMeter(
+            List.of(new NftTrafficCounters(1_000, 50), new NftTrafficCounters(5, 7)).iterator()
+                ::next);
+    second.restore(file);
     assertThat(second.measure())
         .extracting(TrafficMeter.Volume::total)
         .isEqualTo(new NftTrafficCounters(1_000, 50));

@@ -14,7 +14,6 @@ import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.driver.nft.DropCounters;
 import io.selvedge.driver.nft.DroppedTrafficPrefixes;
 import io.selvedge.driver.nft.NftCounter;
-import io.selvedge.driver.nft.NftTrafficCounters;
 import io.selvedge.membership.TlsStores;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
@@ -320,9 +319,7 @@ class NodeMetricsTest {
   }
 
   private PrometheusScrape scrape(DropCounters drops) {
-    statusRegistry
-        .traffic()
-        .start(enrollmentDir.resolve("absent"), () -> new NftTrafficCounters(1, 2));
+    statusRegistry.traffic().set(() -> Map.of("pods", 1L));
     var metrics =
         new NodeMetrics(
             statusRegistry,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-package io.selvedge.node.status;
+package io.selvedge.node.diagnostics;
 
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.nft.NftTrafficCounters;
+import io.selvedge.node.status.SlidingWindowCounter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,19 +18,22 @@ import org.slf4j.LoggerFactory;
 /**
  * Sums up the {@link NftTrafficCounters} across restarts of the agent and the host. Thread-safe.
  */
-public final class TrafficMeter {
+final class TrafficMeter {
   private static final Logger LOG = LoggerFactory.getLogger(TrafficMeter.class);
 
   private final SlidingWindowCounter pods = new SlidingWindowCounter(Duration.ofDays(1));
   private final SlidingWindowCounter selvedge = new SlidingWindowCounter(Duration.ofDays(1));
-  private @Nullable Supplier<@Nullable NftTrafficCounters> source;
+  private final Supplier<@Nullable NftTrafficCounters> source;
+
+  TrafficMeter(Supplier<@Nullable NftTrafficCounters> source) {
+    this.source = source;
+  }
 
   /** The bytes since the node's installation, and those of the last 24 hours. */
-  public record Volume(NftTrafficCounters total, NftTrafficCounters lastDay) {}
+  record Volume(NftTrafficCounters total, NftTrafficCounters lastDay) {}
 
   /** Continues from a file that {@link #save} wrote, or from zero if it cannot be read. */
-  public synchronized void start(Path file, Supplier<@Nullable NftTrafficCounters> counters) {
-    source = counters;
+  synchronized void restore(Path file) {
     try {
       var lines = Files.readAllLines(file);
       pods.restore(lines.getFirst());
@@ -39,11 +43,7 @@ public final class TrafficMeter {
     }
   }
 
-  /** Reads the counters. Returns null before {@link #start}. */
-  public synchronized @Nullable Volume measure() {
-    if (source == null) {
-      return null;
-    }
+  synchronized Volume measure() {
     var counters = source.get();
     if (counters != null) {
       long now = System.currentTimeMillis();
@@ -55,11 +55,10 @@ public final class TrafficMeter {
         new NftTrafficCounters(pods.sum(), selvedge.sum()));
   }
 
-  public synchronized void save(Path file) {
+  synchronized void save(Path file) {
     try {
-      if (measure() != null) {
-        AtomicFile.write(file, pods.save() + "\n" + selvedge.save());
-      }
+      var _ = measure();
+      AtomicFile.write(file, pods.save() + "\n" + selvedge.save());
     } catch (IOException failed) {
       LOG.debug("failed to save the data volume", failed);
     }
