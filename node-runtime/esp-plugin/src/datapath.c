@@ -4,6 +4,7 @@
 #include "datapath.h"
 
 #include <netinet/in.h>
+#include <string.h>
 
 #include "bytes.h"
 
@@ -90,14 +91,49 @@ static bool has_looped(const struct sa *sa, const struct ip_packet *packet) {
            ip_udp_source_port(packet) == own->port;
 }
 
+// Returns false if the packet cannot be held. One remote address gets only a share of the slots.
+static bool hold(struct datapath *path, bool inbound, bool control, const struct endpoint *remote,
+                 const uint8_t *data, size_t length, uint64_t now) {
+    if (!path->holds || length > HOLD_MAX_LENGTH) {
+        return false;
+    }
+    size_t same = 0;
+    for (size_t i = 0; i < path->held_count; i++) {
+        same += endpoint_equals(&path->held[i].remote, remote);
+    }
+    if (path->held_count == HOLD_SLOTS || same >= HOLD_PER_FLOW) {
+        return false;
+    }
+    struct held_packet *slot = &path->held[path->held_count++];
+    *slot = (struct held_packet){inbound, control, *remote, now + HOLD_SECONDS, length, {0}};
+    memcpy(slot->data, data, length);
+    return true;
+}
+
+// The segmenter has completed the checksum, which must not happen again.
+static bool hold_frame(struct datapath *path, const struct segmenter *segmenter, uint8_t *frame,
+                       size_t length, bool control, uint64_t now) {
+    if (segmenter->headers_length == 0) {
+        memset(frame, 0, FRAME_HEADER_LENGTH);
+    }
+    struct endpoint destination = {segmenter->packet.destination, 0};
+    return hold(path, false, control, &destination, frame, length, now);
+}
+
 size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
                         uint64_t now) {
     struct segmenter segmenter;
+    if (datapath_may_release(path)) { // Held packets precede the later ones of their flow.
+        datapath_release(path, now);
+    }
     if (!segmenter_init(&segmenter, frame, length)) {
         path->drops[DROP_MALFORMED]++;
         return 1;
     }
     struct sa *sa = sad_select(&path->sad, &segmenter.packet);
+    if (!sa && hold_frame(path, &segmenter, frame, length, control, now)) {
+        return 1;
+    }
     if (!sa || has_looped(sa, &segmenter.packet)) {
         path->drops[sa ? DROP_LOOPED : DROP_NO_SA]++;
         return 1;
@@ -129,6 +165,9 @@ static enum drop decrypt(struct datapath *path, uint8_t *datagram, size_t length
         return DROP_MALFORMED;
     }
     struct sa *sa = sad_find(&path->sad, &(struct sa_id){.inbound = true, .spi = load32(datagram)});
+    if (sa && sa->state == SA_RESERVED && hold(path, true, false, remote, datagram, length, now)) {
+        return DROP_NONE;
+    }
     if (!sa || sa->state == SA_RESERVED) {
         return DROP_UNKNOWN_SPI;
     }
@@ -167,6 +206,31 @@ void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
     enum drop drop = decrypt(path, datagram, length, remote, now);
     if (drop != DROP_NONE) {
         path->drops[drop]++;
+    }
+}
+
+bool datapath_may_release(const struct datapath *path) {
+    return path->held_count > 0 && path->released_serial != path->sad.serial;
+}
+
+// A packet that still has no SA is held again, in a slot that is not behind its current one.
+void datapath_release(struct datapath *path, uint64_t now) {
+    size_t count = path->held_count;
+    path->held_count = 0;
+    path->released_serial = path->sad.serial;
+    for (size_t i = 0; i < count; i++) {
+        struct held_packet packet = path->held[i];
+        size_t slot = path->held_count;
+        if (now >= packet.expires_at) {
+            path->drops[packet.inbound ? DROP_UNKNOWN_SPI : DROP_NO_SA]++;
+        } else if (packet.inbound) {
+            datapath_decrypt(path, packet.data, packet.length, &packet.remote, now);
+        } else {
+            datapath_encrypt(path, packet.data, packet.length, packet.control, now);
+        }
+        if (path->held_count > slot) {
+            path->held[slot].expires_at = packet.expires_at;
+        }
     }
 }
 

@@ -19,6 +19,16 @@ struct batch {
     uint8_t data[BATCH_MAX_LENGTH];
 };
 
+// A packet that waits for its SA: a frame, or an ESP datagram that has overtaken the IKE response.
+enum { HOLD_SLOTS = 128, HOLD_PER_FLOW = 16, HOLD_MAX_LENGTH = 1536, HOLD_SECONDS = 10 };
+struct held_packet {
+    bool inbound, control;
+    struct endpoint remote; // the sender of a datagram, or the destination of a frame
+    uint64_t expires_at;
+    size_t length;
+    uint8_t data[HOLD_MAX_LENGTH];
+};
+
 // Start with zeroed memory, call sad_init, and set the callbacks and those of the coalescer. The
 // callbacks must not change the database.
 struct datapath {
@@ -32,6 +42,11 @@ struct datapath {
     struct sad sad;
     struct batch batch;
     struct coalescer coalescer;
+
+    bool holds;               // whether packets wait for their SA instead of being dropped
+    uint64_t released_serial; // sad.serial at the last datapath_release
+    size_t held_count;
+    struct held_packet held[HOLD_SLOTS]; // oldest first
 };
 
 // Encrypts the packets of a frame, which it can modify. Returns their number, at least 1.
@@ -41,6 +56,12 @@ size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bo
 // Decrypts an untrusted UDP payload in place.
 void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
                       const struct endpoint *remote, uint64_t now);
+
+// Returns whether packets are held and an SA has been added since datapath_release.
+bool datapath_may_release(const struct datapath *path);
+
+// Processes the held packets whose SA exists now, and drops those that have waited too long.
+void datapath_release(struct datapath *path, uint64_t now);
 
 // Outputs the packets that wait for successors. Does not access the database.
 void datapath_flush(struct datapath *path);

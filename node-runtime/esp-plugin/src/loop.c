@@ -65,7 +65,7 @@ static struct {
     int epoll, wakeup;
 
     atomic_bool stopped;
-    uint64_t planned_expiry; // guarded by `lock`, like path.sad
+    uint64_t planned_expiry; // guarded by `lock`, like path.sad and the held packets
 
     // Used only by the loop's thread.
     uint64_t now, next_report, reported_drops;
@@ -93,6 +93,8 @@ struct sad *loop_lock(void) {
 void loop_unlock(void) {
     if (loop.path.sad.next_expiry < loop.planned_expiry) {
         loop.planned_expiry = loop.path.sad.next_expiry;
+        eventfd_write(loop.wakeup, 1);
+    } else if (datapath_may_release(&loop.path)) {
         eventfd_write(loop.wakeup, 1);
     }
     pthread_mutex_unlock(&lock);
@@ -228,7 +230,15 @@ static int run_timers(void) {
     struct sad *sad = loop_lock();
     sad_expire(sad, loop.now, loop.config.sa_expired);
     uint64_t next = loop.planned_expiry = sad->next_expiry;
+    if (datapath_may_release(&loop.path) ||
+        (loop.path.held_count > 0 && loop.now >= loop.path.held[0].expires_at)) {
+        datapath_release(&loop.path, loop.now);
+    }
+    if (loop.path.held_count > 0 && loop.path.held[0].expires_at < next) {
+        next = loop.path.held[0].expires_at;
+    }
     loop_unlock();
+    datapath_flush(&loop.path);
     if (unreported_drops() > 0 && loop.next_report < next) {
         next = loop.next_report;
     }
@@ -315,6 +325,7 @@ bool loop_open(const struct loop_config *config) {
     }
     open_sockets();
     loop.path.send = send_batch;
+    loop.path.holds = config->nat_port != 0 && config->nat_port == config->nested_port;
     loop.path.peer_moved = config->peer_moved;
     loop.path.coalescer.deliver = deliver_frame;
     loop.path.coalescer.tcp = loop.tun.tcp_offload;

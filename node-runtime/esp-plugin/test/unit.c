@@ -483,6 +483,66 @@ static void fragments_only_packets_for_narrow_paths(void) {
     assert(load16(actual[1].data + 42) == (2152 | 1) && load32(actual[1].data + 44) == 77);
 }
 
+static void holds_packets_until_their_sas_exist(void) {
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    uint8_t *ip = frame + FRAME_HEADER_LENGTH;
+    path.holds = true;
+    size_t length = segment(ip, false, IPPROTO_UDP, 0, 0, 100);
+    struct buffer original = {length, {0}};
+    memcpy(original.data, ip, length);
+    struct virtio_net_hdr offload = {
+        .flags = VIRTIO_NET_HDR_F_NEEDS_CSUM, .csum_start = 20, .csum_offset = 6};
+    memcpy(frame, &offload, sizeof offload);
+    store16(ip + 26, plain_sum(IPPROTO_UDP + (uint32_t)length - 20, ip + 12, 8));
+    transmit(frame, FRAME_HEADER_LENGTH + length, false);
+    datapath_flush(&path);
+    assert(sent_count == 0 && path.drops[DROP_NO_SA] == 0 && !datapath_may_release(&path));
+
+    uint32_t spi = sad_reserve_spi(&path.sad);
+    add(tunnel(false, spi));
+    assert(datapath_may_release(&path));
+    datapath_release(&path, NOW + HOLD_SECONDS - 1);
+    datapath_flush(&path);
+    assert(sent_count == 1 && path.held_count == 0);
+
+    receive_from(peer(4500), sent[0].data, sent[0].length, NOW);
+    datapath_flush(&path);
+    assert(delivered_count == 0 && path.held_count == 1);
+    add(tunnel(true, spi));
+    datapath_release(&path, NOW);
+    datapath_flush(&path);
+    assert(split_delivered(actual) == 1 && actual[0].length == length);
+    assert(!memcmp(actual[0].data, original.data, length));
+}
+
+static void bounds_the_held_packets(void) {
+    static uint8_t frame[FRAME_MAX_LENGTH];
+    uint8_t *ip = frame + FRAME_HEADER_LENGTH;
+    path.holds = true;
+    size_t length = FRAME_HEADER_LENGTH + segment(ip, false, IPPROTO_UDP, 0, 0, 100);
+    for (size_t i = 0; i < 2 * HOLD_PER_FLOW; i++) {
+        transmit(frame, length, false);
+    }
+    assert(path.held_count == HOLD_PER_FLOW && path.drops[DROP_NO_SA] == HOLD_PER_FLOW);
+    for (size_t i = 0; i < 256; i++) {
+        ip[19] = (uint8_t)i;
+        transmit(frame, length, false);
+    }
+    datapath_release(&path, NOW + HOLD_SECONDS - 1);
+    assert(path.held_count == HOLD_SLOTS);
+    add(tunnel(false, SPI));
+    datapath_release(&path, NOW + HOLD_SECONDS);
+    datapath_flush(&path);
+    assert(path.held_count == 0 && sent_count == 0);
+
+    length = FRAME_HEADER_LENGTH + segment(ip, false, IPPROTO_UDP, 0, 0, HOLD_MAX_LENGTH);
+    ip[18] = 9;
+    transmit(frame, length, false);
+    uint8_t unknown[64] = {9, 9, 9, 9};
+    receive_from(peer(4500), unknown, sizeof unknown, NOW);
+    assert(path.held_count == 0 && path.drops[DROP_UNKNOWN_SPI] == 1);
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -504,6 +564,8 @@ int main(void) {
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);
     RUN(keeps_outbound_sas_distinct);
+    RUN(holds_packets_until_their_sas_exist);
+    RUN(bounds_the_held_packets);
     RUN(fragments_only_packets_for_narrow_paths);
     sad_clear(&path.sad);
 }

@@ -100,7 +100,8 @@ public record Intent(
         reduced =
             reduced.with(
                 community.name(),
-                new CommunityIntent(community.name(), members, community.selection()));
+                new CommunityIntent(
+                    community.name(), members, community.selection(), community.keepConnected()));
       }
     }
     return new Intent(
@@ -209,15 +210,19 @@ public record Intent(
    *
    * @param members the listed and the selected members; empty if the selection is split, because
    *     each part is a Community of its own
+   * @param keepConnected whether the members keep their tunnels even if no pod uses them
    */
   public record CommunityIntent(
-      String name, SortedSet<String> members, CommunityNodeSelector selection) {
+      String name,
+      SortedSet<String> members,
+      CommunityNodeSelector selection,
+      boolean keepConnected) {
     public CommunityIntent {
       members = ImmutableCopies.sortedSet(members);
     }
 
     public CommunityIntent(String name, SortedSet<String> members) {
-      this(name, members, CommunityNodeSelector.NONE);
+      this(name, members, CommunityNodeSelector.NONE, false);
     }
   }
 

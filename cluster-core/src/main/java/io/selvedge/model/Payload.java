@@ -232,7 +232,12 @@ public sealed interface Payload
    * A group of nodes whose members may all communicate with each other. The UID of the record's
    * subject is the Community name.
    */
-  record Community(String name, SortedSet<RecordSubjectId> members) implements Payload {
+  record Community(String name, SortedSet<RecordSubjectId> members, boolean keepConnected)
+      implements Payload {
+    public Community(String name, SortedSet<RecordSubjectId> members) {
+      this(name, members, false);
+    }
+
     public Community {
       members = ImmutableCopies.sortedSet(members);
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Cidr;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
@@ -18,7 +19,10 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +47,7 @@ final class IncrementalPeerPlanner {
       resources = new EnumMap<>(IkeDaemon.class);
   private @Nullable TrustedPayload<NodeGrant> own;
   private @Nullable TrustedPayload<FabricSettings> settings;
+  private OnDemandPeers onDemand = OnDemandPeers.NONE;
   private LocalConditions conditions = LocalConditions.UNKNOWN;
 
   IncrementalPeerPlanner(RecordSubjectId self, HostNetworkSettings config) {
@@ -107,16 +112,19 @@ final class IncrementalPeerPlanner {
     return endToEnd.union();
   }
 
+  OnDemandPeers onDemand() {
+    return onDemand;
+  }
+
   private static Map<String, PlannedHostResource<PacketFilterResource>> cidrsOf(
-      @Nullable PeerTunnelPlan tunnel) {
-    return tunnel == null
-        ? Map.of()
-        : NodeNetworkPlan.byKey(
-            tunnel.routes().stream()
-                .map(route ->
-                    new PlannedHostResource<PacketFilterResource>(
-                        new PacketFilterResource.EndToEndCidr(route.to()), tunnel.reason()))
-                .toList());
+      NodePeerRelationship peering, SortedSet<Cidr> pods) {
+    var reason = new PlanEntryExplanation(peering.rule(), peering.records());
+    return NodeNetworkPlan.byKey(
+        pods.stream()
+            .map(cidr ->
+                new PlannedHostResource<PacketFilterResource>(
+                    new PacketFilterResource.EndToEndCidr(cidr), reason))
+            .toList());
   }
 
   PersistentSortedMap<String, PlannedHostResource<IpsecResource>> resources(IkeDaemon daemon) {
@@ -129,6 +137,7 @@ final class IncrementalPeerPlanner {
     unassigned = PersistentSortedMap.empty();
     forwarding = new PerNodeMapMerger<>();
     endToEnd = new PerNodeMapMerger<>();
+    onDemand = OnDemandPeers.NONE;
     resources.clear();
     own = null;
     settings = null;
@@ -145,7 +154,13 @@ final class IncrementalPeerPlanner {
         !own.equals(this.own) || !settings.equals(this.settings) || resolver.isAffectedBy(changes);
     var toReplan = new TreeSet<>(replanAll ? resolver.candidates() : changes.grants());
     toReplan.addAll(replanAll ? cache.keySet() : changes.relocated());
+    if (replanAll) {
+      toReplan.addAll(onDemand.peers().keySet());
+    }
     if (!conditions.equals(this.conditions)) {
+      onDemand.peers().keySet().stream()
+          .filter(node -> conditions.wants(node) != this.conditions.wants(node))
+          .forEach(toReplan::add);
       toReplan.addAll(settings.payload().connectors().keySet());
     }
     var here =
@@ -154,7 +169,40 @@ final class IncrementalPeerPlanner {
 
     var planner = new TunnelPlanner(settings, config, conditions);
     var updates = new TreeMap<RecordSubjectId, @Nullable CachedPeer>();
-    toReplan.forEach(node -> replan(planner, node, resolver.with(node), here, view, updates));
+    var members = onDemand.peers();
+    for (var node : toReplan) {
+      var peering = resolver.with(node);
+      OnDemandPeers.Peer member = null;
+      Map<String, PlannedHostResource<PacketFilterResource>> cidrs = Map.of();
+      if (peering != null && peering.community() != null) {
+        var there = TunnelEndpointNode.of(view, node);
+        var pods = TunnelPlanner.endToEndPods(own.payload(), there.payload()).remote();
+        cidrs = cidrsOf(peering, pods);
+        if (!pods.isEmpty() && resolver.isOnDemand(node, there.payload())) {
+          member = OnDemandPeers.Peer.of(there, pods);
+        }
+      }
+      endToEnd.put(node, cidrs);
+      if (!Objects.equals(member, members.get(node))) {
+        members = members.with(node, member);
+      }
+      replan(
+          planner,
+          node,
+          member == null || conditions.wants(node) ? peering : null,
+          here,
+          view,
+          updates);
+    }
+    var usage = conditions.usage();
+    onDemand =
+        new OnDemandPeers(
+            members,
+            replanAll ? resolver.neighbours() : onDemand.neighbours(),
+            replanAll || !members.equals(onDemand.peers())
+                ? fallbackRoutes(planner, here, members.values())
+                : onDemand.routes(),
+            usage == null ? Set.of() : usage.offline());
     apply(updates, own);
     for (var node : toReplan) {
       var cached = cache.get(node);
@@ -163,11 +211,18 @@ final class IncrementalPeerPlanner {
       plans = plans.with(node, unused ? null : plan);
       unassigned = unassigned.with(node, unused ? plan : null);
       forwarding.put(node, plan == null ? Map.of() : planner.forwardingRoutes(here, node, view));
-      endToEnd.put(node, cidrsOf(plan == null ? null : plan.relayed().endToEnd()));
     }
     this.own = own;
     this.settings = settings;
     this.conditions = conditions;
+  }
+
+  private List<KernelIpResource.Route> fallbackRoutes(
+      TunnelPlanner planner, TunnelEndpointNode here, Collection<OnDemandPeers.Peer> members) {
+    var pods = Cidr.merged(members.stream().flatMap(each -> each.pods().stream()).toList());
+    return planner.endToEndRoutes(here, pods, config.ownDevice()).stream()
+        .map(KernelIpResource.Route::asFallback)
+        .toList();
   }
 
   private void replan(

@@ -126,7 +126,8 @@ public final class IncrementalPlanner {
             new ConnectorAssignment(
                 ConnectorRanker.preferred(self, view),
                 ConnectorRanker.wanted(grant),
-                peers.unassigned()));
+                peers.unassigned()),
+            peers.onDemand());
     if (cloudAccess != null) {
       next = cloudAccess.addTo(next, view);
     }

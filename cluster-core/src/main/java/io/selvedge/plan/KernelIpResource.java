@@ -330,6 +330,12 @@ public sealed interface KernelIpResource extends HostNetworkResource {
       return new Route(to, table, metric, tos, device, via, source, usable, encapsulation);
     }
 
+    /** Returns a copy that applies only if no other route has the same prefix. */
+    Route asFallback() {
+      // The default metric of IPv6 is 1,024.
+      return new Route(to, table, 2048, tos, device, via, source, mtu, encapsulation);
+    }
+
     public Route withDevice(String newDevice) {
       return new Route(to, table, metric, tos, newDevice, via, source, mtu, encapsulation);
     }

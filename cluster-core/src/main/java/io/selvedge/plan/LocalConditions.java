@@ -16,20 +16,27 @@ import org.jspecify.annotations.Nullable;
  * @param connectors the choice for each connector, by name
  * @param reachable the peers to which the node has a path
  * @param unresponsive the addresses of connectors that do not respond through another CNI plugin
+ * @param usage null to plan the tunnels to all permitted peers
  */
 public record LocalConditions(
     Map<String, ConnectorChoice> connectors,
     SelectedUplinks uplinks,
     UnderlayPrefixesAndRoutes underlay,
     Set<RecordSubjectId> reachable,
-    Set<IpAddress> unresponsive) {
+    Set<IpAddress> unresponsive,
+    @Nullable PeerUsage usage) {
   public static final LocalConditions UNKNOWN =
       new LocalConditions(
           Map.of(),
           SelectedUplinks.HOST_ROUTES,
           UnderlayPrefixesAndRoutes.UNKNOWN,
           Set.of(),
-          Set.of());
+          Set.of(),
+          null);
+
+  boolean wants(RecordSubjectId peer) {
+    return usage == null || usage.wanted().contains(peer);
+  }
 
   /**
    * Returns the addresses that the node may use, starting with those that a selected uplink or a

@@ -38,7 +38,8 @@ public record NodeNetworkPlan(
     PersistentSortedMap<RecordSubjectId, PeerTunnelPlan> peers,
     CloudEdgeAccessPlan cloud,
     RemoteClusterPathPlan clusterPaths,
-    ConnectorAssignment assignment) {
+    ConnectorAssignment assignment,
+    OnDemandPeers onDemand) {
 
   /** Creates a plan without remote clusters from any sorted maps. */
   public NodeNetworkPlan(
@@ -62,7 +63,8 @@ public record NodeNetworkPlan(
         PersistentSortedMap.copyOf(peers),
         cloud,
         RemoteClusterPathPlan.NONE,
-        ConnectorAssignment.NONE);
+        ConnectorAssignment.NONE,
+        OnDemandPeers.NONE);
   }
 
   /** Returns a copy with paths to remote clusters and the IKE connections that they need. */
@@ -89,7 +91,8 @@ public record NodeNetworkPlan(
         otherPeers,
         cloud,
         paths,
-        assignment);
+        assignment,
+        onDemand);
   }
 
   /**
@@ -159,7 +162,8 @@ public record NodeNetworkPlan(
         used,
         all.cloud,
         all.clusterPaths,
-        new ConnectorAssignment(assignment.preferred(), assignment.wanted(), unassigned));
+        new ConnectorAssignment(assignment.preferred(), assignment.wanted(), unassigned),
+        onDemand);
   }
 
   /** Returns the address at which every connector answers the probes of trial tunnels, or null. */
@@ -181,6 +185,7 @@ public record NodeNetworkPlan(
         && relay.hasSameKeys(other.relay)
         && direct.hasSameKeys(other.direct)
         && endToEnd().keySet().equals(other.endToEnd().keySet())
+        && onDemand.peers().isEmpty() == other.onDemand.peers().isEmpty()
         && cloud.equals(other.cloud);
   }
 
@@ -203,7 +208,8 @@ public record NodeNetworkPlan(
         peers,
         otherCloud,
         clusterPaths,
-        assignment);
+        assignment,
+        onDemand);
   }
 
   /**

@@ -2,18 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
+import io.selvedge.model.Digests;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.FabricViewChangeTracker.Changes;
 import io.selvedge.replication.trust.TrustedFabricView;
+import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Determines from one view which nodes are peers of the local node, and why. */
 final class TunnelPeerResolver {
+  /** The size up to which a Community is fully connected, because that needs only four peers. */
+  private static final int SMALL_COMMUNITY = 5;
+
   private final RecordSubjectId self;
   private final NodeGrant own;
   private final TrustedFabricView view;
@@ -74,6 +83,50 @@ final class TunnelPeerResolver {
         || (!isConnector()
             && (changes.relocated().contains(self)
                 || own.communities().stream().anyMatch(changes.communities()::contains)));
+  }
+
+  /**
+   * Returns whether an edge that has an end-to-end tunnel to this node is one of the {@link
+   * OnDemandPeers}.
+   */
+  boolean isOnDemand(RecordSubjectId node, NodeGrant other) {
+    return !own.isRelay()
+        && !other.isRelay()
+        && !own.site().equals(other.site())
+        && !backbone.contains(node)
+        && communities()
+            .filter(community -> view.isMember(node, community.name()))
+            .noneMatch(TunnelPeerResolver::isFullyConnected);
+  }
+
+  /**
+   * Returns the nodes next to the local node in two rings of each large Community. Both ends find
+   * the same result, and two independent orders give a connected graph with short paths.
+   */
+  Set<RecordSubjectId> neighbours() {
+    var neighbours = new TreeSet<RecordSubjectId>();
+    for (var community : communities().filter(each -> !isFullyConnected(each)).toList()) {
+      for (var salt : List.of("first ", "second ")) {
+        var ring = new TreeMap<String, RecordSubjectId>();
+        community.members().forEach(node -> ring.put(Digests.shortHex(salt + node), node));
+        var position = Digests.shortHex(salt + self);
+        neighbours.add(
+            Objects.requireNonNullElse(ring.higherEntry(position), ring.firstEntry()).getValue());
+        neighbours.add(
+            Objects.requireNonNullElse(ring.lowerEntry(position), ring.lastEntry()).getValue());
+      }
+    }
+    return neighbours;
+  }
+
+  private Stream<Payload.Community> communities() {
+    return own.communities().stream()
+        .filter(name -> own.isEdge() && view.isMember(self, name))
+        .map(name -> Objects.requireNonNull(view.communities().get(name)).payload());
+  }
+
+  private static boolean isFullyConnected(Payload.Community community) {
+    return community.keepConnected() || community.members().size() <= SMALL_COMMUNITY;
   }
 
   /** Returns whether a peering is between an edge and a connector that the edge does not use. */

@@ -4,6 +4,7 @@ package io.selvedge.plan;
 
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -286,9 +287,8 @@ record TunnelPlanner(
    */
   private @Nullable PeerTunnelPlan endToEnd(
       NodePeerRelationship peering, TunnelEndpointNode here, TunnelEndpointNode there) {
-    var pods =
-        TrafficSelectors.ofCommonFamilies(here.payload().podCidrs(), there.payload().podCidrs());
-    if (!here.payload().isEdge() || !there.payload().isEdge() || pods.local().isEmpty()) {
+    var pods = endToEndPods(here.payload(), there.payload());
+    if (pods.local().isEmpty()) {
       return null;
     }
     var address = there.payload().fabricAddress();
@@ -297,11 +297,6 @@ record TunnelPlanner(
             List.of(address),
             HostNetworkSettings.END_TO_END_PORT,
             here.node().compareTo(there.node()) < 0);
-    // Connectors forward for each other routinely if there are many, and cannot fragment IPv6.
-    int outerMtu =
-        settings.payload().connectors().size() > (address.isV6() ? 1 : ConnectorRanker.PER_EDGE)
-            ? HostNetworkSettings.OVERLAY_MTU
-            : HostNetworkSettings.TUNNEL_MTU;
     return peer(
         PeeringReason.END_TO_END,
         here,
@@ -309,11 +304,27 @@ record TunnelPlanner(
         PathType.RELAY,
         connection(here, there, target, pods)
             .withAddresses(here.payload().fabricAddress(), target.addresses()),
-        routes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE).stream()
-            .map(route -> route.withRoomForEsp(outerMtu, address))
-            .toList(),
+        endToEndRoutes(here, pods.remote(), HostNetworkSettings.END_TO_END_DEVICE),
         new PlanEntryExplanation(peering.rule(), peering.records()),
         Relayed.NONE);
+  }
+
+  /** Returns the pod CIDRs of the end-to-end tunnel between two members of a Community, if any. */
+  static TrafficSelectors endToEndPods(Payload.NodeGrant here, Payload.NodeGrant there) {
+    return TrafficSelectors.ofCommonFamilies(
+        here.podCidrs(), here.isEdge() && there.isEdge() ? there.podCidrs() : new TreeSet<>());
+  }
+
+  List<Route> endToEndRoutes(TunnelEndpointNode here, SortedSet<Cidr> pods, String device) {
+    var address = here.payload().fabricAddress();
+    // Connectors forward for each other routinely if there are many, and cannot fragment IPv6.
+    int outerMtu =
+        settings.payload().connectors().size() > (address.isV6() ? 1 : ConnectorRanker.PER_EDGE)
+            ? HostNetworkSettings.OVERLAY_MTU
+            : HostNetworkSettings.TUNNEL_MTU;
+    return routes(here, pods, device).stream()
+        .map(route -> route.withRoomForEsp(outerMtu, address))
+        .toList();
   }
 
   /** The remote addresses and port of a tunnel. The address list is empty on the responder. */

@@ -340,13 +340,15 @@ final class PayloadCodec {
     return CommunityProto.newBuilder()
         .setName(community.name())
         .addAllMembers(TextFormatting.of(community.members()))
+        .setKeepConnected(community.keepConnected())
         .build();
   }
 
   private static Payload community(CommunityProto proto) throws MalformedRecordException {
     return new Payload.Community(
         name("community.name", proto.getName()),
-        set("community.members", proto.getMembersList(), ProtobufFieldConverter::subject));
+        set("community.members", proto.getMembersList(), ProtobufFieldConverter::subject),
+        proto.getKeepConnected());
   }
 
   private static EndpointProto endpoint(Payload.Endpoint endpoint) {

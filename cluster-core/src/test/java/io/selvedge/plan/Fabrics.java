@@ -347,6 +347,17 @@ public final class Fabrics {
             .anyMatch(target -> target.cidr().contains(to));
   }
 
+  /** Returns the conditions of a node that has observed only the use of its peers. */
+  public static LocalConditions using(PeerUsage usage) {
+    return new LocalConditions(
+        Map.of(),
+        SelectedUplinks.HOST_ROUTES,
+        UnderlayPrefixesAndRoutes.UNKNOWN,
+        Set.of(),
+        Set.of(),
+        usage);
+  }
+
   /** Returns the plan of a node that has chosen its endpoints and uplinks. */
   public static NodeNetworkPlan plan(
       int node,
@@ -357,6 +368,6 @@ public final class Fabrics {
         .next(
             view,
             new LocalConditions(
-                choices, uplinks, UnderlayPrefixesAndRoutes.UNKNOWN, Set.of(), Set.of()));
+                choices, uplinks, UnderlayPrefixesAndRoutes.UNKNOWN, Set.of(), Set.of(), null));
   }
 }

@@ -39,7 +39,7 @@ class SelectedUplinksTest {
 
   private NodeNetworkPlan plan(SelectedUplinks uplinks, UnderlayPrefixesAndRoutes underlay) {
     return new IncrementalPlanner(subject(1), Fabrics.DEFAULTS)
-        .next(view, new LocalConditions(Map.of(), uplinks, underlay, Set.of(), Set.of()));
+        .next(view, new LocalConditions(Map.of(), uplinks, underlay, Set.of(), Set.of(), null));
   }
 
   private static Connection to(int node, NodeNetworkPlan plan) {

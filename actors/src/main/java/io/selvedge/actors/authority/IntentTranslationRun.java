@@ -214,7 +214,7 @@ final class IntentTranslationRun {
         members.add(subject);
       }
     }
-    declare(EntityKind.COMMUNITY, name, new Community(name, members));
+    declare(EntityKind.COMMUNITY, name, new Community(name, members, community.keepConnected()));
   }
 
   private void routeService(String name) {

@@ -29,7 +29,9 @@ public final class CommunityEntity extends AbstractResourceEntity {
     var scope = new ReplicationScope.OfCommunity(name);
     var publication = new RecordBatchBuilder(state.published(), signer, cluster, scope);
     var members = new TreeSet<RecordSubjectId>();
+    boolean keepConnected = false;
     if (state instanceof ResourceState.Active(_, Community desired, _)) {
+      keepConnected = desired.keepConnected();
       members.addAll(desired.members());
     }
     // A member never moves to another record, because nodes could receive its removal first.
@@ -51,7 +53,7 @@ public final class CommunityEntity extends AbstractResourceEntity {
       while (part.size() < MEMBERS_PER_RECORD && !members.isEmpty()) {
         part.add(members.removeFirst());
       }
-      publication.publish(subject(i), new Community(name, part));
+      publication.publish(subject(i), new Community(name, part, keepConnected));
     }
     return publication;
   }

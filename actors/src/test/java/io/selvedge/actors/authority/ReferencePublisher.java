@@ -266,10 +266,10 @@ final class ReferencePublisher {
       publications.publish(
           new ReplicationScope.OfCommunity(community.name()),
           subject("community:" + community.name()),
-          new Community(community.name(), members));
+          new Community(community.name(), members, community.keepConnected()));
     }
     for (var payload : state.published().values()) {
-      if (payload instanceof Community(var name, _) && !intent.communities().containsKey(name)) {
+      if (payload instanceof Community(var name, _, _) && !intent.communities().containsKey(name)) {
         publications.publishUnlisted(
             new ReplicationScope.OfCommunity(name),
             subject("community:" + name),

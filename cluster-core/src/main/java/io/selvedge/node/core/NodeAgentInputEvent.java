@@ -11,6 +11,7 @@ import io.selvedge.paths.IkeSaAndRouteSnapshot;
 import io.selvedge.paths.PeerPath;
 import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerUsage;
 import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
@@ -142,6 +143,9 @@ public sealed interface NodeAgentInputEvent {
       choices = Map.copyOf(choices);
     }
   }
+
+  /** The node wants tunnels to other peers. The first such event must precede the first view. */
+  record PeerUsageChanged(PeerUsage usage) implements NodeAgentInputEvent {}
 
   /** The choice of uplink for the node's tunnels has changed. */
   record UplinkChanged(SelectedUplinks choice) implements NodeAgentInputEvent {}

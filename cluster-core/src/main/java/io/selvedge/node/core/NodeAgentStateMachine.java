@@ -15,6 +15,7 @@ import io.selvedge.paths.PeerReachability;
 import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerUsage;
 import io.selvedge.plan.SelectedUplinks;
 import io.selvedge.plan.UnderlayPrefixesAndRoutes;
 import io.selvedge.plan.service.PeerHealthFlapDamper;
@@ -80,6 +81,7 @@ public final class NodeAgentStateMachine {
   private boolean planningFailed;
   private Set<IpAddress> unresponsive = Set.of();
   private Map<String, ConnectorChoice> connectors = Map.of();
+  private @Nullable PeerUsage usage;
   private SelectedUplinks uplinkChoice = SelectedUplinks.HOST_ROUTES;
   private UnderlayPrefixesAndRoutes underlay = UnderlayPrefixesAndRoutes.UNKNOWN;
   private SortedMap<Cidr, Cidr> overlapping = new TreeMap<>();
@@ -164,6 +166,10 @@ public final class NodeAgentStateMachine {
       }
       case NodeAgentInputEvent.ConnectorsChosen(var choices) -> {
         connectors = choices;
+        replan();
+      }
+      case NodeAgentInputEvent.PeerUsageChanged(var now) -> {
+        usage = now;
         replan();
       }
       case NodeAgentInputEvent.UplinkChanged(var other) -> {
@@ -272,7 +278,7 @@ public final class NodeAgentStateMachine {
           planner.apply(
               newView,
               new LocalConditions(
-                  connectors, uplinkChoice, underlay, reachablePeers, unresponsive));
+                  connectors, uplinkChoice, underlay, reachablePeers, unresponsive, usage));
       var overlaps = underlay.overlaps(newView);
       if (!overlaps.equals(overlapping)) {
         overlapping = overlaps;

@@ -56,6 +56,10 @@ public final class EndToEndSaManager {
     return missingSince <= now - 60_000;
   }
 
+  public boolean isUnresponsive(long now) {
+    return unansweredSince <= now - OUTAGE_MILLIS;
+  }
+
   /** Adds the action that the tunnel needs now, if any. */
   public void step(
       PeerTunnelPlan tunnel,
@@ -77,7 +81,7 @@ public final class EndToEndSaManager {
     long in = sas.stream().mapToLong(IkeSaQueries::packetsIn).sum();
     long out = sas.stream().mapToLong(IkeSa::packetsOut).sum();
     long child = newest == null ? 0 : newest.newestChildId();
-    boolean outage = unansweredSince <= now - OUTAGE_MILLIS;
+    boolean outage = isUnresponsive(now);
     if (in != packetsIn
         || child != newestChild
         || (tunnel.name().equals(current.via()) && !outage)) {

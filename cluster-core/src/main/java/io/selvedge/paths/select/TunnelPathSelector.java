@@ -408,6 +408,26 @@ public final class TunnelPathSelector {
     return path != null && (path.type() == PathType.DIRECT || path.type() == PathType.LAN);
   }
 
+  /** Returns the state of the tunnels to an edge as of the last step. */
+  public PeerUsageTracker.Link link(PeerTunnelPlan peer, IkeSaAndRouteSnapshot observed, long now) {
+    var tunnel = peer.relayed().endToEnd();
+    var manager = endToEnd.get(peer.name());
+    if (usesDirectPath(peer)) {
+      return PeerUsageTracker.Link.UP;
+    }
+    if (tunnel == null || manager == null || !PeerIkeSas.with(tunnel, observed).isEstablished()) {
+      return PeerUsageTracker.Link.MISSING;
+    }
+    return manager.isUnresponsive(now)
+        ? PeerUsageTracker.Link.UNRESPONSIVE
+        : PeerUsageTracker.Link.UP;
+  }
+
+  /** Returns whether no connector responded as of the last step. */
+  public boolean isIsolated() {
+    return relays.isIsolated();
+  }
+
   /** Returns the connector that relayed this node's traffic as of the last step, or null. */
   public @Nullable PeerTunnelPlan activeConnector() {
     return relays.connector();

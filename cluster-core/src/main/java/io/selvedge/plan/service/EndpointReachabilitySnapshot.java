@@ -360,6 +360,17 @@ public final class EndpointReachabilitySnapshot {
             : links.getOrDefault(nextHop, FlapDampedLinkState.STABLE);
     int reported =
         nextHop == null ? 0 : view.latencies(nextHop).distances().getOrDefault(self(), 0);
+    // Such a peer is tried only if no other endpoint is left, because only a packet connects it.
+    boolean doubtful =
+        plan.onDemand().contains(node)
+            && (link.state() == FlapDampedLinkState.State.DOWN
+                ? !isProbed(node)
+                : plan.onDemand().offline().contains(node));
+    if (doubtful) {
+      link =
+          new FlapDampedLinkState(
+              FlapDampedLinkState.State.INTERRUPTED, link.distance(), link.since());
+    }
     return reported > link.distance()
         ? new FlapDampedLinkState(link.state(), reported, link.since())
         : link;
@@ -441,6 +452,11 @@ public final class EndpointReachabilitySnapshot {
       if (plan.peers().containsKey(peer) != before.plan.peers().containsKey(peer)) {
         changed.add(peer);
       }
+    }
+    changed.addAll(plan.onDemand().peers().changedKeys(before.plan.onDemand().peers()));
+    if (!plan.onDemand().offline().equals(before.plan.onDemand().offline())) {
+      changed.addAll(plan.onDemand().offline());
+      changed.addAll(before.plan.onDemand().offline());
     }
     for (var prefix : reachablePrefixes.changedElements(before.reachablePrefixes)) {
       boolean added = reachablePrefixes.contains(prefix);

@@ -54,7 +54,9 @@ record AuthorityRecordCandidate<P extends Payload>(
       }
     }
     return TrustedPayload.of(
-        new Community(newest.payload.name(), members), newest.subject, newest.version);
+        new Community(newest.payload.name(), members, newest.payload.keepConnected()),
+        newest.subject,
+        newest.version);
   }
 
   private static <P extends Payload> List<AuthorityRecordCandidate<P>> all(

@@ -21,11 +21,14 @@ import io.selvedge.model.ServiceSpec.EndpointCondition;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.model.ServiceSpec.PodAttributes;
 import io.selvedge.model.ServiceSpec.TopologyLevel;
+import io.selvedge.plan.Fabrics;
+import io.selvedge.plan.PeerUsage;
 import io.selvedge.plan.service.FlapDampedLinkState.State;
 import io.selvedge.replication.gossip.TestRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -330,6 +333,20 @@ class ServiceEndpointSelectorTest {
     assertThat(verdicts(till(device.withNode(node(2))))).isEqualTo("ALL: 192.168.0.71; ");
     assertThat(verdicts(till(device.withNode(node(16)))))
         .isEqualTo("ALL: ; 192.168.0.71 NOT_ALLOWED");
+  }
+
+  @Test
+  void avoidsUnusedPeersThatAreOfflineOrNeedTheCloud() {
+    fixture.community(1, 2, 16, 17, 18, 19);
+    fixture.conditions = Fabrics.using(new PeerUsage(Set.of(node(16)), Set.of(node(18))));
+    assertThat(verdicts(till(pod(16), pod(17), pod(18)))).isEqualTo("ALL: 16.7 17.7; 18.7 DOWN");
+    assertThat(verdicts(till(pod(18)))).isEqualTo("ALL: 18.7; ");
+    assertThat(verdicts(till(pod(16), unready(17, ServiceSpec.EndpointFlag.NODE_UNKNOWN))))
+        .isEqualTo("ALL: 16.7; 17.7 UNCONFIRMED");
+
+    fixture.link(0, State.DOWN, 0);
+    assertThat(verdicts(till(pod(16), pod(17)))).isEqualTo("ALL: 16.7; 17.7 DOWN");
+    assertThat(verdicts(till(pod(17)))).isEqualTo("ALL: 17.7; ");
   }
 
   private static Pod unready(int node, ServiceSpec.EndpointFlag flag) {

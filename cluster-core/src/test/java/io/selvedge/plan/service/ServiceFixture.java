@@ -20,6 +20,8 @@ import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.IncrementalPlanner;
+import io.selvedge.plan.LocalConditions;
 import io.selvedge.plan.NodeNetworkPlanner;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.service.TrustedServiceExports;
@@ -49,6 +51,7 @@ public final class ServiceFixture {
   final Map<RecordSubjectId, FlapDampedLinkState> links = new HashMap<>();
   TrustedServices services = TrustedServices.NONE;
   TrustedFabricView view;
+  LocalConditions conditions = LocalConditions.UNKNOWN;
   private long sequence;
 
   public ServiceFixture() {
@@ -210,7 +213,7 @@ public final class ServiceFixture {
   EndpointReachabilitySnapshot locality() {
     return Objects.requireNonNull(
         EndpointReachabilitySnapshot.of(
-            view, NodeNetworkPlanner.plan(node(1), view, DEFAULTS), links, null));
+            view, new IncrementalPlanner(node(1), DEFAULTS).next(view, conditions), links, null));
   }
 
   ServiceLoadBalancingPlanner planner(ServiceSpec service) {

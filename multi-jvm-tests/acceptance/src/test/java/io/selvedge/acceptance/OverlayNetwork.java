@@ -13,8 +13,9 @@ import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ip.TunnelRouteDriver;
-import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftTableDriver;
+import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.testing.NetworkNamespace;
 import io.selvedge.model.Cidr;
@@ -313,7 +314,9 @@ final class OverlayNetwork implements AutoCloseable {
       resources.values().removeIf(each -> each.resource() instanceof KernelIpResource.ProbeNetns);
       reconcile(ip, resources);
       reconcile(filter(), desired.filter());
-      reconcile(new HostNatRulesDriver(host.commands()), NodeAddressNatRules.of(desired));
+      reconcile(
+          new NftTableDriver(host.commands(), NftTableName.HOST_NAT),
+          NodeAddressNatRules.of(desired));
     }
 
     /** Installs the overlay routes, given the next node for each cluster. */

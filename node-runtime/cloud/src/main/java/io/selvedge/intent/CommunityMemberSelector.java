@@ -138,9 +138,11 @@ final class CommunityMemberSelector {
     }
     var members = new TreeSet<>(members(name).toList());
     if (own == null) {
-      return new CommunityIntent(name, members);
+      var declared = listed.get(CommunityNodeSelector.declaredName(name));
+      return new CommunityIntent(
+          name, members, CommunityNodeSelector.NONE, declared != null && declared.keepConnected());
     }
     members.addAll(own.members());
-    return new CommunityIntent(name, members, own.selection());
+    return new CommunityIntent(name, members, own.selection(), own.keepConnected());
   }
 }

@@ -175,12 +175,18 @@ public sealed interface DeclaredManifestObject {
       SourceLocation location,
       List<ValueWithLocation<String>> members,
       CommunityNodeSelector selection,
+      boolean keepConnected,
       ManifestJson manifest)
       implements DeclaredManifestObject {
     public OfCommunity withMembers(List<ValueWithLocation<String>> others) {
       var names = others.stream().map(ValueWithLocation::value).toList();
       return new OfCommunity(
-          name, location, others, selection, manifest.with(names, "spec", "members"));
+          name,
+          location,
+          others,
+          selection,
+          keepConnected,
+          manifest.with(names, "spec", "members"));
     }
 
     OfCommunity withoutSelection() {
@@ -189,6 +195,7 @@ public sealed interface DeclaredManifestObject {
           location,
           members,
           CommunityNodeSelector.NONE,
+          keepConnected,
           manifest.with(null, "spec", "nodeSelector").with(null, "spec", "splitBy"));
     }
 
@@ -199,7 +206,7 @@ public sealed interface DeclaredManifestObject {
 
     @Override
     public Object content() {
-      return List.of(values(members), selection);
+      return List.of(values(members), selection, keepConnected);
     }
   }
 

@@ -368,7 +368,9 @@ public final class IntentAssembler {
     for (var community : objects.all(OfCommunity.class)) {
       var members = members(fabric.cluster(), community, connectors.keySet());
       communities.put(
-          community.name(), new CommunityIntent(community.name(), members, community.selection()));
+          community.name(),
+          new CommunityIntent(
+              community.name(), members, community.selection(), community.keepConnected()));
     }
     var serviceSet = new ServiceListAssembler(objects, fabric, this::node, cache.services);
     var services = serviceSet.assemble();

@@ -224,7 +224,8 @@ class ConsoleApiTest {
     console.write(console.events.community("line", 0, 1, 3));
     console.write(console.events.community("sites=plant", 0, 1, 2));
     var bySite = new CommunityNodeSelector(LabelSelector.ALL, "selvedge.io/site");
-    console.communities.put("sites", new Intent.CommunityIntent("sites", new TreeSet<>(), bySite));
+    console.communities.put(
+        "sites", new Intent.CommunityIntent("sites", new TreeSet<>(), bySite, false));
     console.declare(Map.of(), PolicyIntent.EMPTY);
     console.report(0, 3, TunnelStage.LOST, 10);
 

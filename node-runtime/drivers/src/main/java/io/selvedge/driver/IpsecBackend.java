@@ -45,6 +45,11 @@ public interface IpsecBackend extends HostConfigDriver<IpsecResource> {
   /** Starts replacing an IKE SA, if it exists. It remains until the new one is established. */
   void reauthenticate(long id) throws IOException;
 
+  /** Returns whether the daemon runs, and queues the packets on its device that have no SA yet. */
+  default boolean holdsPackets() {
+    return false;
+  }
+
   /** Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond. */
   void terminate(long id) throws IOException;
 

@@ -128,8 +128,9 @@ record IkeDaemons(
     return direct == null || endToEnd == null
         ? List.of()
         : List.of(
-            stage("ipsec-direct", direct, NodeNetworkPlan::direct, onReconnect),
-            stage("ipsec-end-to-end", endToEnd, NodeNetworkPlan::endToEnd, onReconnect));
+            // The first packet to an unused peer waits for this stage.
+            stage("ipsec-end-to-end", endToEnd, NodeNetworkPlan::endToEnd, onReconnect),
+            stage("ipsec-direct", direct, NodeNetworkPlan::direct, onReconnect));
   }
 
   private static HostReconcileStage<IpsecResource> stage(

@@ -14,9 +14,10 @@ import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ip.TunnelRouteDriver;
 import io.selvedge.driver.nft.BootFirewallDriver;
 import io.selvedge.driver.nft.FirewallDropLog;
-import io.selvedge.driver.nft.HostNatRulesDriver;
 import io.selvedge.driver.nft.NftDriver;
+import io.selvedge.driver.nft.NftPeerPacketLog;
 import io.selvedge.driver.nft.NftQuotaTrafficDetector;
+import io.selvedge.driver.nft.NftTableDriver;
 import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.driver.nft.NodeAddressNatRules;
 import io.selvedge.driver.nft.TunnelFloodLimiter;
@@ -31,6 +32,7 @@ import io.selvedge.node.dns.DnsController;
 import io.selvedge.node.health.HostChecks;
 import io.selvedge.node.health.PeerHealthProbeActor;
 import io.selvedge.node.health.RelayDropTracer;
+import io.selvedge.node.paths.FileUsedPeerStore;
 import io.selvedge.node.paths.HostConnectorDiscovery;
 import io.selvedge.node.paths.HostNatTraversal;
 import io.selvedge.node.paths.IcmpProber;
@@ -98,6 +100,7 @@ record NodeWiring(
     implements NodeGuardian.ChildActorFactory {
   @Override
   public Behavior<ReplicationActor.Command> replication(Consumer<NodeAgentInputEvent> core) {
+    core.accept(new FileUsedPeerStore(settings.dataDir()).initialUsage());
     return ReplicationActor.create(
         settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
   }
@@ -130,7 +133,12 @@ record NodeWiring(
     stages.add(HostReconcileStage.dependent("cni", cni, NodeNetworkPlan::cni));
     stages.add(
         HostReconcileStage.dependent(
-            "hosts", new HostNatRulesDriver(commands), NodeAddressNatRules::of));
+            "hosts", new NftTableDriver(commands, NftTableName.HOST_NAT), NodeAddressNatRules::of));
+    stages.add(
+        HostReconcileStage.dependent(
+            "peers",
+            new NftTableDriver(commands, NftTableName.PEERS),
+            new NftPeerPacketLog(statusRegistry::connect)::desired));
     Runnable suspectDrift = () -> core.accept(new NodeAgentInputEvent.DriftSuspected());
     kernel.onChange(suspectDrift);
     kernel.onForeignRule(probeRate::startFastMode);
@@ -185,6 +193,7 @@ record NodeWiring(
                 new HostNatTraversal(
                     settings.stunPort(), sockets, reflected, settings.joinPort(), statusRegistry),
             new HostConnectorDiscovery(settings.dataDir(), connector.transports(), statusRegistry),
+            new FileUsedPeerStore(settings.dataDir()),
             statusRegistry.problems(),
             activity,
             InstantSource.system()),

@@ -49,7 +49,10 @@ final class ConnectivityInvariant {
   }
 
   private void check(int from, int to) {
-    if (!world.mayConnect(from, to) || leftRecently(from) || leftRecently(to)) {
+    if (!world.mayConnect(from, to)
+        || leftRecently(from)
+        || leftRecently(to)
+        || world.areUnused(from, to)) {
       reached[from][to] = false;
       return;
     }

@@ -178,7 +178,14 @@ public final class SimulationLivenessChecks {
       for (var b : plans) {
         var forward = a.peers().get(b.self());
         var reverse = b.peers().get(a.self());
-        if (!a.self().equals(b.self()) && !isMirrored(forward, reverse)) {
+        boolean onDemand = a.onDemand().contains(b.self());
+        if (onDemand != b.onDemand().contains(a.self())
+            || a.onDemand().neighbours().contains(b.self())
+                != b.onDemand().neighbours().contains(a.self())) {
+          return "%s and %s disagree on when to connect".formatted(a.self(), b.self());
+        }
+        boolean unused = onDemand && (forward == null || reverse == null);
+        if (!a.self().equals(b.self()) && !unused && !isMirrored(forward, reverse)) {
           return "%s plans %s, but the peer plans %s".formatted(a.self(), forward, reverse);
         }
       }
@@ -210,6 +217,7 @@ public final class SimulationLivenessChecks {
    */
   public @Nullable String checkPodsReachable() {
     var nodes = world.declaredNodes();
+    nodes.forEach(from -> nodes.forEach(to -> world.sendPodPacket(from.number(), to.number())));
     for (var from : nodes) {
       for (var to : nodes) {
         if (from.number() != to.number() && world.mayConnect(from.number(), to.number())) {

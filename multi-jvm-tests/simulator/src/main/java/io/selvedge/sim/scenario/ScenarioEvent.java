@@ -16,6 +16,7 @@ public sealed interface ScenarioEvent {
   /** Returns whether this event involves the node with this number. */
   default boolean concerns(int node) {
     return switch (this) {
+      case PodPacketSent sent -> sent.from() == node || sent.to() == node;
       case NodeEvent event -> event.node() == node;
       case LinkCut cut -> cut.from() == node || cut.to() == node;
       case LinkRestored restored -> restored.from() == node || restored.to() == node;
@@ -84,6 +85,9 @@ public sealed interface ScenarioEvent {
 
   /** Drains a connector, or returns it to service. */
   record ConnectorDrained(long at, int node, boolean drained) implements NodeEvent {}
+
+  /** Makes a pod of one node send a packet to a pod of another node. */
+  record PodPacketSent(long at, int from, int to) implements ScenarioEvent {}
 
   /** Adds a node to a Community. */
   record CommunityJoined(long at, int community, int node) implements NodeEvent {}

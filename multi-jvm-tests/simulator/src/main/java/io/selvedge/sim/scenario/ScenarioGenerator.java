@@ -94,6 +94,7 @@ public final class ScenarioGenerator {
         4, at -> new ScenarioEvent.CommunityLeft(at, random.nextInt(communities.size()), edge()));
     var links = new LinkFaults(0, 1 + random.nextInt(60), 1 + random.nextInt(40), 0, 0, 0, 0);
     addCidrChanges();
+    addPodPackets();
     return new SimulationScenario(seed, sites, members, communities, links, events, faultMillis, 0);
   }
 
@@ -122,6 +123,7 @@ public final class ScenarioGenerator {
     addStandbyConnectors();
     addEvents(3, at -> new ScenarioEvent.ChildSasRekeyed(at, node(), coinFlip()));
     addKubernetesFaults();
+    addPodPackets();
     return new SimulationScenario(
         seed, sites, members, communities, links, events, faultMillis, recoveryLoss);
   }
@@ -434,6 +436,19 @@ public final class ScenarioGenerator {
                         new ScenarioEvent.NodeStarted(end, connector));
               });
         });
+  }
+
+  /** Adds packets between the members of large Communities, which connect on demand. */
+  private void addPodPackets() {
+    for (var community : communities) {
+      var nodes = List.copyOf(community);
+      for (int i = 0; nodes.size() > 5 && i < nodes.size(); i++) {
+        long at = random.nextLong(faultMillis);
+        int to = nodes.get(random.nextInt(nodes.size()));
+        events.add(new ScenarioEvent.PodPacketSent(at, nodes.get(i), to));
+        events.add(new ScenarioEvent.PodPacketSent(at + 3_000, nodes.get(i), to));
+      }
+    }
   }
 
   private void repeatRandomly(int maxCount, LongConsumer addEvent) {

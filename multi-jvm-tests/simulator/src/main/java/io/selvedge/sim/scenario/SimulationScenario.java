@@ -78,6 +78,7 @@ public record SimulationScenario(
         && events.stream()
             .allMatch(event ->
                 event instanceof ScenarioEvent.CommunityJoined
+                    || event instanceof ScenarioEvent.PodPacketSent
                     || event instanceof ScenarioEvent.CommunityLeft
                     || event instanceof ScenarioEvent.ConnectorDrained
                     || event instanceof ScenarioEvent.FabricCidrsChanged

@@ -197,7 +197,11 @@ public final class PacketTracer {
 
   private PacketVerdict sendEndToEnd(
       int from, SimIkeSa sa, OverlayPacket packet, boolean updateState) {
-    long spi = Objects.requireNonNull(hosts.get(from).endToEnd()).peerSpi(sa);
+    var sender = Objects.requireNonNull(hosts.get(from).endToEnd());
+    long spi = sender.peerSpi(sa);
+    if (updateState) {
+      sender.countOut(sa, packet);
+    }
     var outer = SimIkeDaemon.outer(sa, new IkePacket.Esp(spi, packet));
     var verdict = sendThroughTunnels(from, outer, updateState);
     if (!(verdict instanceof Delivered)) {
@@ -207,6 +211,9 @@ public final class PacketTracer {
     var receiver = hosts.get(to).endToEnd();
     if (receiver == null || !receiver.accepts(spi, packet.source(), packet.destination())) {
       return new Dropped(from, "the peer lacks the end-to-end SA");
+    }
+    if (updateState) {
+      receiver.countIn(spi, packet);
     }
     return hosts.get(to).tables().accepts(packet)
         ? verdict
@@ -342,6 +349,9 @@ public final class PacketTracer {
         && (decrypted
             || (path == null && forwarded.table() == HostNetworkSettings.FORWARDING_TABLE))) {
       return new Forwarded(Objects.requireNonNull(forwarded.encapsulation()));
+    }
+    if (path != null && SimulatedFabric.DEFAULTS.ownDevice().equals(path.device())) {
+      return new Blocked("the peer is not connected");
     }
     boolean toConnector = path == null || HostNetworkSettings.RELAY_DEVICE.equals(path.device());
     if (toConnector && SimHost.anyContains(tables.endToEnd(), to)) {

@@ -51,9 +51,11 @@ public final class ScenarioRunner {
       var starting = world.nodes().get(node);
       timeline.at(members.get(node).startMillis(), starting::start);
     }
-    for (var event : world.scenario().events()) {
-      timeline.at(event.at(), () -> perform(event));
-    }
+    world.scenario().events().forEach(this::schedule);
+  }
+
+  public void schedule(ScenarioEvent event) {
+    world.timeline().at(event.at(), () -> perform(event));
   }
 
   /**
@@ -113,6 +115,7 @@ public final class ScenarioRunner {
       case ScenarioEvent.SiteRestricted(_, var site, var blocks) ->
           world.underlay().access().restrict(site, blocks);
       case AddressChanged(_, var node) -> world.underlay().changeAddress(node);
+      case ScenarioEvent.PodPacketSent(_, var from, var to) -> world.sendPodPacket(from, to);
       case CommunityJoined(_, var community, var node) -> {
         world.clusters().forEach(each -> each.authority().join(community, node));
         world.intentChanged();

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
+import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.node.core.NodeAgentEffect.ReconcileKind;
@@ -17,10 +18,13 @@ import io.selvedge.node.status.DriverOperationCounter;
 import io.selvedge.node.status.TunnelFlightRecorder;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.PeerTunnelPlan;
+import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.ike.SimIpsecBackend;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -33,6 +37,7 @@ import java.util.stream.Stream;
  */
 final class SimHostReconcileLoop {
   private static final long TICK_MILLIS = 1_000;
+  private static final long HEALTH_PROBE_MILLIS = 15_000;
 
   private final SimNode node;
   private final Consumer<NodeAgentInputEvent> core;
@@ -102,6 +107,7 @@ final class SimHostReconcileLoop {
                 ikeProber::withListener,
                 traversal::withListener,
                 node.discovery(),
+                node.usedPeers(),
                 new ActiveProblems(),
                 new PodTrafficIdleTracker(node.clock()::monotonicMillis),
                 node.clock()),
@@ -176,10 +182,33 @@ final class SimHostReconcileLoop {
     node.later(TICK_MILLIS, this::tick);
   }
 
+  /** Sends the health probes by which a node notices that an on-demand peer is offline. */
+  void probeOnDemandPeers() {
+    var plan = paths.plan();
+    for (var peer : plan == null ? List.<PeerTunnelPlan>of() : plan.peers().values()) {
+      var onDemand = Objects.requireNonNull(plan).onDemand().peers().get(peer.peer());
+      if (onDemand != null) {
+        node.world()
+            .packetTracer()
+            .probe(
+                node.number(),
+                node.podCidr().gateway(),
+                onDemand.pods().first().gateway(),
+                OverlayPacket.Kind.POD,
+                true);
+      }
+    }
+    node.later(HEALTH_PROBE_MILLIS, this::probeOnDemandPeers);
+  }
+
   private void runPathTask(BooleanSupplier task) {
     if (task.getAsBoolean()) {
       reconcilePaths();
     }
+  }
+
+  void onPeerPacket(IpAddress address) {
+    paths.onPacket(address);
   }
 
   void onIkeProbeReply(IkeEndpoint probe) {

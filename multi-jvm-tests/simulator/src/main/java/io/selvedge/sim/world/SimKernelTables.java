@@ -197,7 +197,9 @@ public record SimKernelTables(
     Route longest = null;
     for (var route : routes) {
       if (route.to().contains(to)
-          && (longest == null || route.to().length() > longest.to().length())) {
+          && (longest == null
+              || route.to().length() > longest.to().length()
+              || (route.to().equals(longest.to()) && route.metric() < longest.metric()))) {
         longest = route;
       }
     }

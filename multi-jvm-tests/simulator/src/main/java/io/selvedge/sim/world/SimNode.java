@@ -9,6 +9,7 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.IkeKey;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSubjectId;
+import io.selvedge.node.paths.UsedPeerStore;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.replication.index.IndexedRecordSet;
@@ -21,6 +22,7 @@ import io.selvedge.sim.ike.SimIkeDaemon;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -41,6 +43,21 @@ public final class SimNode {
   private final SimNodeStorage store;
   private final SimHostPolicyTable policyHost = new SimHostPolicyTable(this);
   private final SimConnectorDiscovery discovery = new SimConnectorDiscovery(this);
+  private final Map<IpAddress, Long> loggedUntil = new HashMap<>();
+  private final UsedPeerStore usedPeers =
+      new UsedPeerStore() {
+        private Map<RecordSubjectId, Long> saved = Map.of();
+
+        @Override
+        public Map<RecordSubjectId, Long> load() {
+          return saved;
+        }
+
+        @Override
+        public void save(Map<RecordSubjectId, Long> lastUses) {
+          saved = lastUses;
+        }
+      };
   private final SimNodeClock clock;
   private final SplittableRandom random;
   private final SimHost host;
@@ -120,6 +137,22 @@ public final class SimNode {
 
   SimConnectorDiscovery discovery() {
     return discovery;
+  }
+
+  UsedPeerStore usedPeers() {
+    return usedPeers;
+  }
+
+  /** Reports an address to the node agent, at most once in ten seconds like the kernel. */
+  void onPeerPacket(IpAddress address) {
+    var plan = process == null ? null : process.appliedPlan();
+    long now = world.timeline().now();
+    if (plan != null
+        && !plan.onDemand().routes().isEmpty()
+        && now >= loggedUntil.getOrDefault(address, 0L)) {
+      loggedUntil.put(address, now + 10_000);
+      later(1, () -> ifRunning(running -> running.onPeerPacket(address)));
+    }
   }
 
   SimNodeStorage store() {

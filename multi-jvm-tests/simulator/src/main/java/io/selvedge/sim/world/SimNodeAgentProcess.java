@@ -54,7 +54,9 @@ public final class SimNodeAgentProcess {
   }
 
   void start() {
+    handle(node.usedPeers().initialUsage());
     host.tick();
+    host.probeOnDemandPeers();
     replica.open();
     republish();
   }
@@ -118,6 +120,10 @@ public final class SimNodeAgentProcess {
 
   void sandboxesChanged() {
     policies.sandboxesChanged();
+  }
+
+  void onPeerPacket(IpAddress address) {
+    host.onPeerPacket(address);
   }
 
   void onIkeProbeReply(IkeEndpoint probe) {

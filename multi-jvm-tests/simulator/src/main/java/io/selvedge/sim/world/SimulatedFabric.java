@@ -18,6 +18,7 @@ import io.selvedge.sim.scenario.SimulationScenario;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
@@ -57,6 +58,7 @@ public final class SimulatedFabric {
   private static final int MAX_TRACKED_PACKETS = 10_000;
 
   private final IdentityHashMap<OverlayPacket, Integer> relayed = new IdentityHashMap<>();
+  private final Set<Set<Integer>> usedPairs = new HashSet<>();
   private final SimulationScenario scenario;
   private final BugInjectionHooks code;
   private final VirtualTimeScheduler timeline = new VirtualTimeScheduler();
@@ -199,6 +201,33 @@ public final class SimulatedFabric {
                 && nodes.get(each).memberName().equals(member));
   }
 
+  /** Shows a pod's packet to the node agents at both ends, as far as the packet gets. */
+  public void sendPodPacket(int from, int to) {
+    var source = nodes.get(from).podCidr().address(5);
+    var destination = nodes.get(to).podCidr().address(5);
+    var packet = new OverlayPacket(source, destination, OverlayPacket.Kind.POD, 100, null);
+    if (isOnDemand(from, to) && nodes.get(from).host().tables().accepts(packet)) {
+      nodes.get(from).onPeerPacket(destination);
+      if (packetTracer.send(from, packet) instanceof PacketVerdict.Delivered) {
+        nodes.get(to).onPeerPacket(source);
+        if (isOnDemand(to, from)) {
+          usedPairs.add(Set.of(from, to));
+        }
+      }
+    }
+  }
+
+  /** Returns whether two nodes may disconnect, because their pods have exchanged no packet. */
+  public boolean areUnused(int a, int b) {
+    return (isOnDemand(a, b) || isOnDemand(b, a)) && !usedPairs.contains(Set.of(a, b));
+  }
+
+  private boolean isOnDemand(int node, int peer) {
+    var process = nodes.get(node).process();
+    var plan = process == null ? null : process.appliedPlan();
+    return plan != null && plan.onDemand().contains(nodes.get(peer).subject());
+  }
+
   public void links(LinkFaults newLinks) {
     links = newLinks;
     underlay.faults(newLinks);
@@ -278,6 +307,9 @@ public final class SimulatedFabric {
       case IkePacket packet -> {
         var daemon = node.host().daemon(port);
         if (daemon != null && !corrupt) {
+          if (packet instanceof IkePacket.InitRequest || packet instanceof IkePacket.Probe) {
+            node.onPeerPacket(from.address());
+          }
           daemon.receive(from, packet);
         }
       }
@@ -313,6 +345,9 @@ public final class SimulatedFabric {
     } else if (packet.content() instanceof IkePacket message) {
       var daemon = node.host().endToEnd();
       if (daemon != null && !corrupt) {
+        if (message instanceof IkePacket.InitRequest) {
+          node.onPeerPacket(packet.source());
+        }
         daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
       }
     } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {

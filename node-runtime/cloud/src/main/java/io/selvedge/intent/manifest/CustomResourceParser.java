@@ -84,12 +84,14 @@ final class CustomResourceParser {
         name.location(),
         members,
         selection,
+        spec.flag("keepConnected", false),
         document.usedManifest());
   }
 
   private static CommunityNodeSelector selection(YamlField spec) throws ManifestException {
     var selector =
-        spec.allowOnly(Set.of("members", "nodeSelector", "splitBy")).find("nodeSelector");
+        spec.allowOnly(Set.of("members", "nodeSelector", "splitBy", "keepConnected"))
+            .find("nodeSelector");
     var splitBy = spec.find("splitBy");
     return selector == null && splitBy == null
         ? CommunityNodeSelector.NONE

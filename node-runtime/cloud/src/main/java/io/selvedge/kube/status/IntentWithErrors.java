@@ -94,7 +94,7 @@ record IntentWithErrors(
     var allConnectors = intent.fabric().cluster() + "." + IntentAssembler.ANY_CONNECTOR;
     var inactive = new ArrayList<ManifestError>();
     for (var declaration : declared.ofKinds(List.of(IntentObjectKind.COMMUNITY))) {
-      if (declaration instanceof OfCommunity(var name, _, var members, _, _)) {
+      if (declaration instanceof OfCommunity(var name, _, var members, _, _, _)) {
         var community = intent.communities().get(name);
         for (var member : members) {
           var at = member.location();

@@ -568,6 +568,17 @@ class EffectiveIntentBuilderTest {
   }
 
   @Test
+  void partsOfASplitCommunityFollowKeepConnected() throws IOException {
+    replace("node1.yaml", "labels: { ", "labels: { shop: a, ");
+    for (boolean keep : List.of(true, false, true)) {
+      select("splitBy: shop, keepConnected: " + keep);
+      assertThat(intent().communities().values())
+          .hasSize(2)
+          .allMatch(each -> each.keepConnected() == keep);
+    }
+  }
+
+  @Test
   void treatsEmptySiteLabelAsMissing() throws IOException {
     select("splitBy: selvedge.io/site");
     for (var node : List.of("node1", "node2")) {

@@ -31,6 +31,7 @@ class CrdFieldsTest {
       """
       Community:
         members: [beijing.edge1]
+        keepConnected: true
         nodeSelector: { matchLabels: { tier: shop }, matchExpressions: [{ key: ring, operator: In, values: [a] }] }
       Community with splitBy: { splitBy: shop }
       Cluster: { cidrs: [10.245.0.0/16], exportNamespaces: [shop], translateCIDRs: true, token: secret, endpoints: [{ name: a }], endPoints: [{ name: a }] }

@@ -56,9 +56,9 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
    */
   private static final String FILTER_TABLE = "selvedge";
 
-  /** The tables of the packet filter and of the NAT rules for node addresses. */
+  /** The tables that a reconcile pass restores. */
   private static final Set<String> RECONCILED_TABLES =
-      Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts");
+      Set.of(FILTER_TABLE, FILTER_TABLE + "-hosts", FILTER_TABLE + "-peers");
 
   private final RoutingEventParser routingEvents;
   private final RoutingEventParser.RoutingListener routingListener = new RoutingHandler();
@@ -160,8 +160,8 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
   }
 
   /**
-   * Returns a number like {@link #routingRevision} for the nftables tables {@code selvedge} and
-   * {@code selvedge-hosts}.
+   * Returns a number like {@link #routingRevision} for the nftables tables {@code selvedge}, {@code
+   * selvedge-hosts} and {@code selvedge-peers}.
    */
   public long nftablesRevision() {
     return nftables.revision();

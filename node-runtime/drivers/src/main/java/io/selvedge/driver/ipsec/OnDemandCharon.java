@@ -110,6 +110,14 @@ public final class OnDemandCharon {
     }
 
     @Override
+    public boolean holdsPackets() {
+      return inUse
+          && charon.settings().isEndToEnd()
+          && charon.process() != null
+          && charon.esp() == EspBackend.USERSPACE;
+    }
+
+    @Override
     public void initiate(IpsecResource.Connection connection) throws IOException {
       open().initiate(connection);
     }

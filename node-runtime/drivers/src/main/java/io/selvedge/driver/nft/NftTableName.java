@@ -8,6 +8,7 @@ import io.selvedge.driver.netlink.NetlinkRequest;
 public enum NftTableName {
   FILTER("selvedge"),
   HOST_NAT("selvedge-hosts"),
+  PEERS("selvedge-peers"),
   SERVICES("selvedge-services"),
   DNS_NAT("selvedge-dns-nat"),
   DNS_FALLBACK("selvedge-dns-fallback"),

@@ -3,14 +3,11 @@
 package io.selvedge.driver.nft;
 
 import io.selvedge.model.CloudPodNetworkSettings;
-import io.selvedge.model.Digests;
 import io.selvedge.model.IpAddress;
-import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.IkeWorkerDaemon;
 import io.selvedge.plan.NodeAddressNatPlan;
 import io.selvedge.plan.NodeNetworkPlan;
-import io.selvedge.plan.PlanEntryExplanation;
 import io.selvedge.plan.PlannedHostResource;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +20,7 @@ import java.util.stream.Stream;
  * The nftables table that implements a {@link NodeAddressNatPlan}. The table only translates
  * addresses; the packet filter still decides whether the translated packets are allowed.
  */
-public record NodeAddressNatRules(NftTable table) implements HostNetworkResource {
+public final class NodeAddressNatRules {
   /**
    * The nftables matches for packets to remote pods that need SNAT because their source would not
    * be a pod address. Edges have no routes back to such addresses. The first match selects packets
@@ -41,30 +38,22 @@ public record NodeAddressNatRules(NftTable table) implements HostNetworkResource
    */
   private static final String KEEP_SOURCE = " meta mark & 0x4000 == 0 snat IP to IP saddr";
 
+  private NodeAddressNatRules() {}
+
   /**
    * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be translated.
    */
-  public static SortedMap<String, PlannedHostResource<NodeAddressNatRules>> of(
-      NodeNetworkPlan plan) {
+  public static SortedMap<String, PlannedHostResource<NftTableResource>> of(NodeNetworkPlan plan) {
     var hosts = plan.cloud().hosts();
-    var planned = new TreeMap<String, PlannedHostResource<NodeAddressNatRules>>();
-    if (!hosts.isEmpty()) {
-      var tunnels =
-          IkeWorkerDaemon.areEnabled(plan)
-              ? NftTable.anonymousSet(HostNetworkSettings.TUNNEL_DEVICES)
-              : HostNetworkSettings.RELAY_DEVICE;
-      var rules = new NodeAddressNatRules(table(hosts, tunnels));
-      var reason =
-          new PlanEntryExplanation(
-              "hosts are reached through their pod gateway addresses", List.of());
-      planned.put(rules.key(), new PlannedHostResource<>(rules, reason));
+    if (hosts.isEmpty()) {
+      return new TreeMap<>();
     }
-    return planned;
-  }
-
-  @Override
-  public String key() {
-    return "host rules " + Digests.sha256Hex(table.script());
+    var tunnels =
+        IkeWorkerDaemon.areEnabled(plan)
+            ? NftTable.anonymousSet(HostNetworkSettings.TUNNEL_DEVICES)
+            : HostNetworkSettings.RELAY_DEVICE;
+    return NftTableResource.planned(
+        table(hosts, tunnels), "hosts are reached through their pod gateway addresses");
   }
 
   /**

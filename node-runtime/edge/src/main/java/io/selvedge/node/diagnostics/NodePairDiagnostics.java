@@ -395,7 +395,8 @@ record NodePairDiagnostics(
             noResponse);
   }
 
-  PathExplanation explainLocally(ViewAndPlan state, String to) {
+  PathExplanation explainLocally(ViewAndPlan before, String to) {
+    var state = pings.connectPeer(before, to);
     var now =
         new ConnectivityExplainerInputs(
             state.view(),

@@ -9,16 +9,22 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.diagnostics.PeerDiagnosticsRequest.Echo;
 import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
+import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PathRttLossEstimator;
+import io.selvedge.paths.PeerHealth;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +38,9 @@ final class PingService {
 
   /** The maximum number of pings with which a check confirms that its first ping was lost. */
   private static final int MAX_REPEATS = 10;
+
+  /** The time to wait for an unused peer. It is shorter than the timeout of a query. */
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
   private final RemoteNodeClient remoteNodes;
   private final DiagnosticsService.EchoSender pods;
@@ -145,6 +154,7 @@ final class PingService {
                   + " nodes share no Community")
               .formatted(own.name(), address));
     }
+    connectPeer(state, address.toString());
     try {
       return new EchoReply(
           pods.echo(
@@ -156,6 +166,29 @@ final class PingService {
       throw new QueryException(
           503, own.name() + " failed to send the pings: " + failed.getMessage());
     }
+  }
+
+  /** Connects a target that is an unused peer, waits briefly for it, and returns the new state. */
+  ViewAndPlan connectPeer(ViewAndPlan state, String target) {
+    var node = ConnectivityExplainer.find(state.view(), target);
+    var peer = node == null ? null : state.plan().onDemand().peers().get(node);
+    if (node == null || peer == null) {
+      return state;
+    }
+    var status = remoteNodes.statusRegistry();
+    var name = DiagnosticsService.name(state, node);
+    Supplier<PathHealth> health =
+        () ->
+            status.tunnels().health().get(name) instanceof PeerHealth known
+                ? known.health()
+                : PathHealth.UNKNOWN;
+    long end =
+        System.nanoTime() + (health.get() == PathHealth.UNKNOWN ? CONNECT_TIMEOUT.toNanos() : 0);
+    status.connect(peer.pods().first().gateway());
+    while (health.get() != PathHealth.HEALTHY && System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+    }
+    return Objects.requireNonNullElse(status.viewAndPlan(), state);
   }
 
   /** Returns the address of the host from which to test, or null to test from the probe pod. */

@@ -66,6 +66,9 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
   /** Delivers a probe result as a task that returns whether a reconciliation is needed. */
   private record ProbeResult(BooleanSupplier task) implements Command {}
 
+  /** Reports a packet that may need a tunnel to the peer with this address. */
+  private record PeerPacket(IpAddress address) implements Command {}
+
   /** Requests a reconciliation. */
   private record Reconcile() implements Command {}
 
@@ -102,6 +105,7 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
     ticker = new AdaptiveTicker<>(context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
     self = context.getSelf();
     controller = new TunnelPathController(deps, millis, task -> self.tell(new ProbeResult(task)));
+    statusRegistry.peerPackets().set(address -> self.tell(new PeerPacket(address)));
     Stream.of(deps.relay(), deps.direct(), deps.endToEnd())
         .filter(Objects::nonNull)
         .forEach(daemon -> daemon.onChange(this::requestReconcile));
@@ -130,6 +134,12 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
         .onMessage(
             PlanApplied.class, applied -> controller.setPlan(applied.plan()) ? reconcile() : this)
         .onMessage(ProbeResult.class, this::onProbeResult)
+        .onMessage(
+            PeerPacket.class,
+            packet -> {
+              controller.onPacket(packet.address());
+              return this;
+            })
         .onMessage(Reconcile.class, _ -> onReconcile())
         .onMessage(RecheckRoutes.class, _ -> onRecheck())
         .onMessage(ProbeDirectPath.class, this::onRecheck)

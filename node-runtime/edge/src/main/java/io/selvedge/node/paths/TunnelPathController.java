@@ -42,6 +42,7 @@ import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.KernelIpResource;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.plan.OnDemandPeers;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
 import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
@@ -121,6 +122,7 @@ public final class TunnelPathController implements AutoCloseable {
       IkeProberFactory ikeProbers,
       Function<Consumer<StunResult>, NatTraversal> traversals,
       ConnectorDiscovery discovery,
+      UsedPeerStore usedPeers,
       ActiveProblems problems,
       PodTrafficIdleTracker activity,
       InstantSource clock) {}
@@ -134,6 +136,7 @@ public final class TunnelPathController implements AutoCloseable {
   private final Map<RecordType, Payload> published = new HashMap<>();
   private final TunnelPathSelector logic;
   private final PathProbes probes;
+  private final OnDemandPeerController onDemand;
   private final CloneDetector clones = new CloneDetector();
   private final RemoteClusterPathSelector clusters = new RemoteClusterPathSelector();
   private final RemoteClusterProbers clusterProbers;
@@ -176,6 +179,7 @@ public final class TunnelPathController implements AutoCloseable {
     this.mailbox = mailbox;
     this.remembered = deps.discovery().load();
     logic.endpoints().start(deps.discovery().transports(), remembered);
+    this.onDemand = new OnDemandPeerController(deps, logic, millis);
     this.probes = new PathProbes(deps, logic, log, millis, mailbox);
     this.clusterProbers =
         new RemoteClusterProbers(
@@ -264,6 +268,13 @@ public final class TunnelPathController implements AutoCloseable {
     clusters.setPathMtu(peer, mtu);
   }
 
+  /** Connects the peer that has an address, if it is one of the {@link OnDemandPeers}. */
+  public void onPacket(IpAddress address) {
+    if (plan != null) {
+      onDemand.onPacket(plan, address).forEach(probes::sendIkeProbe);
+    }
+  }
+
   /** Records the result of a health probe to the pod network behind a connector. */
   public void podsProbed(IpAddress connector, boolean answered) {
     logic.podsProbed(connector, answered, millis.getAsLong());
@@ -284,6 +295,9 @@ public final class TunnelPathController implements AutoCloseable {
       recheck();
     }
     probes.tick();
+    if (plan != null) {
+      onDemand.save(plan);
+    }
   }
 
   /** Reads the IKE SAs and routes and applies the necessary changes. */
@@ -301,6 +315,7 @@ public final class TunnelPathController implements AutoCloseable {
       var observed = listed.matchedTo(all);
       var decision = logic.step(all, observed, millis.getAsLong());
       updatePaths(round, logic.paths());
+      var released = onDemand.step(current, observed);
       settled = decision.settled();
       if (!decision.unresponsive().isEmpty()
           || !decision.abandoned().isEmpty()
@@ -322,12 +337,14 @@ public final class TunnelPathController implements AutoCloseable {
               deps.clock().instant().getEpochSecond());
       var allRoutes = new TreeMap<>(decision.routes());
       allRoutes.putAll(remote.routes());
+      onDemand.addRoutes(current, allRoutes);
       applyRoutes(observed, allRoutes, decision);
       applyClusterDecision(remote, current);
       addRemoteEdges(current, observed);
       for (var action :
           Stream.concat(decision.actions().stream(), remote.actions().stream()).toList()) {
-        if (!unavailable.contains(action.daemon())) {
+        // A request for a tunnel would connect a released peer again.
+        if (!unavailable.contains(action.daemon()) && !released.contains(action.peer())) {
           execute(action);
         }
       }

@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -44,6 +45,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,7 @@ import org.jspecify.annotations.Nullable;
 public final class NodeStatusRegistry {
   private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
       new AtomicReference<>(Map.of());
+  private final AtomicReference<Consumer<IpAddress>> peerPackets = new AtomicReference<>(_ -> {});
   private final AtomicBoolean gossipRequested = new AtomicBoolean();
   private volatile Callable<byte[]> supportBundle =
       () -> {
@@ -619,6 +622,16 @@ public final class NodeStatusRegistry {
     return faultFree && peerHealth.stream().allMatch(PathHealth.HEALTHY::equals)
         ? PathHealth.HEALTHY
         : PathHealth.DEGRADED;
+  }
+
+  /** Returns the receiver of the addresses for which a tunnel is needed. It does not block. */
+  public AtomicReference<Consumer<IpAddress>> peerPackets() {
+    return peerPackets;
+  }
+
+  /** Passes an address to the receiver of {@link #peerPackets}. */
+  public void connect(IpAddress address) {
+    Objects.requireNonNull(peerPackets.get()).accept(address);
   }
 
   /** Returns the flag with which a check asks an idle node for gossip that it can observe. */

@@ -125,6 +125,7 @@ class ClusterTunnelsNetnsIT {
               UdpIkeProber::new,
               _ -> _ -> {},
               ConnectorDiscovery.NONE,
+              UsedPeerStore.NONE,
               new ActiveProblems(),
               new PodTrafficIdleTracker(MonotonicClock::nowMillis),
               InstantSource.system()),

@@ -121,6 +121,7 @@ class NatPortChangeNetnsIT {
                       UdpIkeProber::new,
                       _ -> _ -> {},
                       ConnectorDiscovery.NONE,
+                      UsedPeerStore.NONE,
                       new ActiveProblems(),
                       new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                       InstantSource.system()),

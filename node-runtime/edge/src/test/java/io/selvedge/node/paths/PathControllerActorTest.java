@@ -97,6 +97,7 @@ class PathControllerActorTest {
                     _ -> new FakeIkeProber(),
                     _ -> _ -> {},
                     ConnectorDiscovery.NONE,
+                    UsedPeerStore.NONE,
                     new ActiveProblems(),
                     new PodTrafficIdleTracker(MonotonicClock::nowMillis),
                     InstantSource.system()),
@@ -233,6 +234,7 @@ class PathControllerActorTest {
             _ -> new FakeIkeProber(),
             _ -> _ -> {},
             ConnectorDiscovery.NONE,
+            UsedPeerStore.NONE,
             new ActiveProblems(),
             activity,
             InstantSource.system());

@@ -14,12 +14,9 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Reconciles the nftables table of {@link NodeAddressNatRules} by replacing the whole table.
- * Existing connections retain their translations.
- */
-public record HostNatRulesDriver(CommandRunner commands)
-    implements HostConfigDriver<NodeAddressNatRules> {
+/** Reconciles an nftables table by replacing it. Existing connections retain their translations. */
+public record NftTableDriver(CommandRunner commands, NftTableName table)
+    implements HostConfigDriver<NftTableResource> {
   @Override
   public String name() {
     return "nft";
@@ -32,27 +29,27 @@ public record HostNatRulesDriver(CommandRunner commands)
 
   @Override
   public List<HostNetworkResource> observe(
-      SortedMap<String, PlannedHostResource<NodeAddressNatRules>> desired) throws IOException {
+      SortedMap<String, PlannedHostResource<NftTableResource>> desired) throws IOException {
     var found = new ArrayList<HostNetworkResource>();
     try (var nftables = new Nftables(commands)) {
-      var installed = nftables.read(NftTableName.HOST_NAT);
+      var installed = nftables.read(table);
       if (installed != null) {
         var planned = desired.firstEntry();
         boolean current =
             planned != null && installed.matches(planned.getValue().resource().table());
-        found.add(new UnreadableHostResource(current ? planned.getKey() : "unknown host rules"));
+        found.add(new UnreadableHostResource(current ? planned.getKey() : "unknown rules"));
       }
     }
     return found;
   }
 
   @Override
-  public void apply(HostResourceDiff<NodeAddressNatRules> diff) throws IOException {
+  public void apply(HostResourceDiff<NftTableResource> diff) throws IOException {
     try (var nftables = new Nftables(commands)) {
       if (!diff.add().isEmpty()) {
         nftables.replace(diff.add().getFirst().resource().table());
       } else if (!diff.remove().isEmpty()) {
-        nftables.delete(NftTableName.HOST_NAT);
+        nftables.delete(table);
       }
     }
   }
