@@ -87,10 +87,11 @@ final class GossipPair {
   }
 
   /**
-   * Runs two ticks, in which each node polls the other, and returns the number of messages
+   * Runs two ticks, in which the edge polls the connector, and returns the number of messages
    * exchanged.
    */
   int poll() {
+    edge.pollSoon();
     return tick() + tick();
   }
 

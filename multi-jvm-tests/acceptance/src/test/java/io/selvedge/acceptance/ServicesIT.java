@@ -116,8 +116,8 @@ class ServicesIT {
   @Test
   @Order(1)
   void listsNearestEndpointFirstAndExplainsAndLogsQuery() throws IOException, InterruptedException {
-    assertResolvesTo("edge1-a", TILLS_NAME, "edge2-a", "cloud1-a", "edge3-a");
-    assertResolvesTo("edge3-a", TILLS_NAME, "edge3-a", "cloud1-a", "edge2-a");
+    assertResolvesTo("edge1-a", TILLS_NAME, "edge2-a", "cloud1-a");
+    assertResolvesTo("edge3-a", TILLS_NAME, "edge3-a", "cloud1-a");
 
     assertThat(selvedge(0, "resolve", TILLS_NAME, "--from", fabric.lab().podAddress("edge1-a")))
         .contains("from edge1: NOERROR", "nearest first")
@@ -286,7 +286,7 @@ class ServicesIT {
             .formatted((System.nanoTime() - detected) / 1e9));
     assertThat(call("edge1-a", TILL_IP).responders(5)).containsExactly("cloud1-a");
     assertServedBy("edge1-a", DESK_IP, ServiceConnectionTester.REFUSED);
-    assertResolvesTo("edge1-a", TILLS_NAME, "cloud1-a", "edge2-a", "edge3-a");
+    assertResolvesTo("edge1-a", TILLS_NAME, "cloud1-a", "edge2-a");
 
     fabric.resetAndAwaitStable();
     assertServedBy("edge1-a", TILL_IP, "edge2-a");

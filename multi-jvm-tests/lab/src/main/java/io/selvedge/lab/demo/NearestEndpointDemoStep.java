@@ -23,10 +23,11 @@ record NearestEndpointDemoStep() implements DemoStep {
    * The Service that the demo created, for use by later steps.
    *
    * @param call connects from the client pod to the Service
+   * @param client the node of the client pod
    * @param pod the nearest pod, which is expected to respond
    * @param pods all pods that back the Service
    */
-  record DemoService(ServiceConnectionTester call, String pod, List<String> pods) {}
+  record DemoService(ServiceConnectionTester call, String client, String pod, List<String> pods) {}
 
   @Override
   public String name() {
@@ -73,7 +74,7 @@ record NearestEndpointDemoStep() implements DemoStep {
           "expected only the nearest pod %s to respond, but got responses from %s"
               .formatted(nearest, responders));
     }
-    context.setService(new DemoService(call, nearest, pods));
+    context.setService(new DemoService(call, sameSitePair.a(), nearest, pods));
     return ("Service ready after %.1f s with endpoints %s; the nearest pod, %s, served"
             + " all %d connections from %s")
         .formatted(seconds, pods, nearest, CALLS, sameSitePair.a());

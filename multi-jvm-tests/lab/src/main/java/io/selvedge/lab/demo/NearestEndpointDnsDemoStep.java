@@ -35,14 +35,19 @@ record NearestEndpointDnsDemoStep(boolean duringOutage) implements DemoStep {
       new ServiceManifest("tills", "None", "", "", service.pods()).apply(lab);
     }
     var address = lab.podAddress(service.pod());
-    var podAddresses = service.pods().stream().map(lab::podAddress).toList();
+    var podAddresses =
+        service.pods().stream()
+            .filter(pod -> lab.fabric().allows(service.client(), lab.topology().pod(pod).node()))
+            .map(lab::podAddress)
+            .toList();
+    var allPods = service.pods().stream().map(lab::podAddress).toList();
     Supplier<List<String>> resolved =
         () ->
             DigResult.query(service.call().from(), NAME, address.contains(":") ? "AAAA" : "A")
                 .values();
     if (!Await.until(
         NearestEndpointDemoStep.TIMEOUT,
-        () -> isExpectedAnswer(resolved.get(), address, podAddresses))) {
+        () -> isExpectedAnswer(resolved.get(), address, podAddresses, allPods))) {
       throw new LabException(
           ("expected %s first among the addresses %s, but %s resolves to"
                   + " %s; run 'selvedge resolve %3$s' for details")
@@ -53,9 +58,7 @@ record NearestEndpointDnsDemoStep(boolean duringOutage) implements DemoStep {
   }
 
   private static boolean isExpectedAnswer(
-      List<String> resolved, String nearest, List<String> podAddresses) {
-    return resolved.indexOf(nearest) == 0
-        && resolved.size() == podAddresses.size()
-        && resolved.containsAll(podAddresses);
+      List<String> resolved, String nearest, List<String> podAddresses, List<String> allPods) {
+    return resolved.indexOf(nearest) == 0 && resolved.containsAll(podAddresses) && allPods.containsAll(resolved);
   }
 }
