@@ -60,7 +60,8 @@ final class IncrementalPeerPlanner {
       NodePeerRelationship peering,
       TunnelEndpointNode here,
       TunnelEndpointNode there,
-      TrustedPayload<FabricSettings> settings) {}
+      TrustedPayload<FabricSettings> settings,
+      boolean relayedOnly) {}
 
   /** A planned IKE connection with its resource key. */
   private record KeyedConnection(String key, PlannedHostResource<IpsecResource> connection) {
@@ -159,7 +160,9 @@ final class IncrementalPeerPlanner {
     }
     if (!conditions.equals(this.conditions)) {
       onDemand.peers().keySet().stream()
-          .filter(node -> conditions.wants(node) != this.conditions.wants(node))
+          .filter(node ->
+              conditions.wants(node) != this.conditions.wants(node)
+                  || conditions.isRelayedOnly(node) != this.conditions.isRelayedOnly(node))
           .forEach(toReplan::add);
       toReplan.addAll(settings.payload().connectors().keySet());
     }
@@ -249,11 +252,15 @@ final class IncrementalPeerPlanner {
             needsEndpoints
                 ? TunnelEndpointNode.of(view, node)
                 : TunnelEndpointNode.withoutEndpoints(view, node),
-            planner.settings());
+            planner.settings(),
+            planner.conditions().isRelayedOnly(node));
     if (known == null
         || !known.inputs().equals(inputs)
         || planner.settings().payload().connectors().containsKey(node)) {
       var plan = planner.plan(peering, inputs.here(), inputs.there());
+      if (inputs.relayedOnly() && plan.relayed().endToEnd() != null) {
+        plan = plan.onlyRelayed();
+      }
       if (known != null && known.plan().equals(plan)) {
         cache.put(node, known.withInputs(inputs));
       } else {

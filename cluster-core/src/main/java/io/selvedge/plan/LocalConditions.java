@@ -34,6 +34,10 @@ public record LocalConditions(
           Set.of(),
           null);
 
+  boolean isRelayedOnly(RecordSubjectId peer) {
+    return usage != null && usage.relayedOnly().contains(peer);
+  }
+
   boolean wants(RecordSubjectId peer) {
     return usage == null || usage.wanted().contains(peer);
   }

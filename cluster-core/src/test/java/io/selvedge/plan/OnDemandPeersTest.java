@@ -88,7 +88,9 @@ class OnDemandPeersTest {
                 .filter(_ -> random.nextBoolean())
                 .mapToObj(Fabrics::subject)
                 .collect(Collectors.toSet());
-        var conditions = Fabrics.using(new PeerUsage(wanted, Set.of()));
+        var conditions =
+            Fabrics.using(
+                new PeerUsage(wanted, Set.of(), random.nextBoolean() ? wanted : Set.of()));
         assertThat(planner.next(view, conditions)).isEqualTo(plan(1, view, conditions));
         view = view.update(i == 15 ? changes.revoke() : changes.change());
       }

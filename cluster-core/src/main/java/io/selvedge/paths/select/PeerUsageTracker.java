@@ -6,6 +6,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.paths.sa.RetryState;
+import io.selvedge.plan.HostNetworkSettings;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.OnDemandPeers;
 import io.selvedge.plan.PeerTunnelPlan;
@@ -43,6 +44,9 @@ public final class PeerUsageTracker {
 
   static final int MAX_RECENT = 32;
 
+  /** The delay of a direct tunnel, for which an IKE daemon may have to start. */
+  private static final long DIRECT_DELAY_MILLIS = 1_000;
+
   /** The backoff for a retained peer that is offline, in case its own attempt has been missed. */
   static final long RETRY_MIN_MILLIS = 600_000;
 
@@ -62,6 +66,7 @@ public final class PeerUsageTracker {
   private static final class Entry {
     long usedAt = Long.MIN_VALUE / 4;
     long attemptEnd;
+    @Nullable Long directAt;
     boolean wanted;
     boolean up;
     @Nullable RetryState offline;
@@ -74,8 +79,8 @@ public final class PeerUsageTracker {
 
   /**
    * Records a packet to or from a pod of a peer, or a request for a tunnel from its fabric address
-   * or underlay address. Returns the endpoints to which an IKE probe must be sent, which asks the
-   * peer for a tunnel even if there is no relay.
+   * or underlay address. Returns the endpoints to which an IKE probe must be sent. It makes the
+   * peer plan the tunnels at the same time as this node, even if there is no relay.
    *
    * @param isolated whether no connector responds
    */
@@ -85,13 +90,18 @@ public final class PeerUsageTracker {
     for (var each : onDemand.peers().entrySet()) {
       var peer = each.getValue();
       if (address.isWithin(peer.pods())) {
-        var entry = attempt(each.getKey(), now);
+        var entry = attemptForPacket(each.getKey(), isolated, now);
         entry.usedAt = now;
-        return entry.up
-            ? List.of()
-            : peer.publicAddresses().stream().map(at -> new IkeEndpoint(at, peer.port())).toList();
+        if (entry.up) {
+          return List.of();
+        }
+        var endpoints =
+            new ArrayList<>(
+                List.of(new IkeEndpoint(peer.address(), HostNetworkSettings.END_TO_END_PORT)));
+        peer.publicAddresses().forEach(at -> endpoints.add(new IkeEndpoint(at, peer.port())));
+        return endpoints;
       } else if (address.equals(peer.address())) {
-        attempt(each.getKey(), now);
+        attemptForPacket(each.getKey(), isolated, now);
       } else if (peer.sources().contains(address)) {
         callers.add(each.getKey());
       }
@@ -101,7 +111,7 @@ public final class PeerUsageTracker {
       // A peer may try to restore its direct tunnel before it notices that it was released.
       var known = entries.get(peer);
       if (known == null || now >= known.attemptEnd + ATTEMPT_MILLIS || known.offline != null) {
-        attempt(peer, now);
+        attemptForPacket(peer, isolated, now);
       }
     }
     return List.of();
@@ -150,6 +160,9 @@ public final class PeerUsageTracker {
   }
 
   private static void advance(Entry entry, boolean up, boolean retained, long now) {
+    if (entry.directAt != null && now >= entry.directAt) {
+      entry.directAt = null;
+    }
     if (up) {
       entry.offline = null;
     }
@@ -163,6 +176,14 @@ public final class PeerUsageTracker {
     entry.up = up && entry.wanted;
   }
 
+  private Entry attemptForPacket(RecordSubjectId peer, boolean isolated, long now) {
+    var entry = entries.computeIfAbsent(peer, _ -> new Entry());
+    if (!entry.wanted && !isolated) {
+      entry.directAt = now + DIRECT_DELAY_MILLIS;
+    }
+    return attempt(peer, now);
+  }
+
   private Entry attempt(RecordSubjectId peer, long now) {
     var entry = entries.computeIfAbsent(peer, _ -> new Entry());
     entry.attemptEnd = now + ATTEMPT_MILLIS;
@@ -171,7 +192,10 @@ public final class PeerUsageTracker {
   }
 
   public PeerUsage usage() {
-    return new PeerUsage(peers(entry -> entry.wanted), peers(entry -> entry.offline != null));
+    return new PeerUsage(
+        peers(entry -> entry.wanted),
+        peers(entry -> entry.offline != null),
+        peers(entry -> entry.directAt != null));
   }
 
   private Set<RecordSubjectId> peers(Predicate<Entry> selected) {

@@ -345,10 +345,12 @@ public final class SimulatedFabric {
     } else if (packet.content() instanceof IkePacket message) {
       var daemon = node.host().endToEnd();
       if (daemon != null && !corrupt) {
-        if (message instanceof IkePacket.InitRequest) {
+        if (message instanceof IkePacket.InitRequest || message instanceof IkePacket.Probe) {
           node.onPeerPacket(packet.source());
         }
-        daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
+        if (!(message instanceof IkePacket.Probe)) {
+          daemon.receive(new UdpEndpoint(packet.source(), daemon.port()), message);
+        }
       }
     } else if (tables.accepts(packet) && packet.content() instanceof Bytes datagram) {
       int sender = packetTracer.ownerOf(node.number(), packet.source());

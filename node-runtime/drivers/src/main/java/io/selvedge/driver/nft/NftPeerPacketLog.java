@@ -103,6 +103,9 @@ public final class NftPeerPacketLog {
             "input",
             "filter hook input priority filter + 20",
             request.formatted(HostNetworkSettings.END_TO_END_PORT),
+            // An IKE probe has version 3.0. The packet filter would count its reply as denied.
+            "udp dport %d @th,64,32 0 @th,232,8 0x30 drop"
+                .formatted(HostNetworkSettings.END_TO_END_PORT),
             request.formatted(IpsecResource.Connection.NAT_PORT),
             "udp dport 500 @th,208,16 0x2208 " + log("saddr"));
     return NftTableResource.planned(table.build(), "packets connect the peers that they need");
