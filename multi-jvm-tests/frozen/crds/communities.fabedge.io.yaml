@@ -105,6 +105,11 @@ spec:
                 description: >-
                   The key of a label. The selected edges with the same value form a Community of their own,
                   and edges without the label are no members. Without nodeSelector, all edges are selected.
+              keepConnected:
+                type: boolean
+                description: >-
+                  Keeps the tunnels between all members established. By default, the members of a Community
+                  with more than five members connect when their pods need it.
               members:
                 type: array
                 maxItems: 5000

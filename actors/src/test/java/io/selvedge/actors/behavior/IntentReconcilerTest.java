@@ -22,6 +22,7 @@ import io.selvedge.actors.node.NodeEntity;
 import io.selvedge.actors.node.NodeEvent;
 import io.selvedge.actors.resource.ResourceEvent;
 import io.selvedge.model.ClusterSetIntent;
+import io.selvedge.model.Digests;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.Payload;
@@ -56,6 +57,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * another reconciler has sent commands in the meantime.
  */
 class IntentReconcilerTest {
+  private static final String EDGE_PART = "#@" + Digests.shortHex("node1");
   private static final FabricFixture FABRIC = FabricFixture.of(0, 1, 2, 3).community("red", 1, 2);
 
   private final InMemoryAuthority authority =
@@ -153,7 +155,7 @@ class IntentReconcilerTest {
 
     assertThat(entities.recipients)
         .filteredOn(entity -> entity.kind() != EntityKind.FABRIC)
-        .containsExactly(new EntityId(EntityKind.SERVICE, "shop/till"));
+        .containsExactly(new EntityId(EntityKind.SERVICE, "shop/till" + EDGE_PART));
     assertThat(authority.since(before).stream().map(each -> each.event()))
         .isNotEmpty()
         .allMatch(ResourceEvent.class::isInstance);
@@ -244,8 +246,8 @@ class IntentReconcilerTest {
     long before = threads.getCurrentThreadAllocatedBytes();
     reconciler.reconcile(next);
 
-    assertThat((threads.getCurrentThreadAllocatedBytes() - before) / count)
-        .as("allocated bytes per existing Service")
+    assertThat((threads.getCurrentThreadAllocatedBytes() - before) / (2 * count))
+        .as("allocated bytes per existing record, of which each Service has two")
         .isLessThan(800);
   }
 
@@ -259,7 +261,8 @@ class IntentReconcilerTest {
     assertThat(entities.recipients)
         .filteredOn(entity -> entity.kind() == EntityKind.SERVICE)
         .extracting(EntityId::id)
-        .containsExactlyInAnyOrder("shop/desk", "shop/till");
+        .containsExactlyInAnyOrder(
+            "shop/desk", "shop/desk" + EDGE_PART, "shop/till", "shop/till" + EDGE_PART);
   }
 
   @Test

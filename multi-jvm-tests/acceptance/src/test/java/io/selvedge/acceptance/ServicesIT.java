@@ -122,7 +122,7 @@ class ServicesIT {
     assertThat(selvedge(0, "resolve", TILLS_NAME, "--from", fabric.lab().podAddress("edge1-a")))
         .contains("from edge1: NOERROR", "nearest first")
         .containsPattern("edge2-a +edge2 +\\S+ +included +ready; in the same site")
-        .containsPattern("edge3-a .* fallback +its node shares no Community");
+        .doesNotContain("edge3-a");
     assertThat(selvedge(0, "resolve", "desk", "--from", "edge1"))
         .contains("desk.default.svc.cluster.local. A", DESK_IP);
     assertThat(selvedge(1, "resolve", "example.org", "--from", "edge1"))

@@ -59,6 +59,8 @@ record NearestEndpointDnsDemoStep(boolean duringOutage) implements DemoStep {
 
   private static boolean isExpectedAnswer(
       List<String> resolved, String nearest, List<String> podAddresses, List<String> allPods) {
-    return resolved.indexOf(nearest) == 0 && resolved.containsAll(podAddresses) && allPods.containsAll(resolved);
+    return resolved.indexOf(nearest) == 0
+        && resolved.containsAll(podAddresses)
+        && allPods.containsAll(resolved);
   }
 }

@@ -26,10 +26,17 @@ record NodeQueryRouter(
   ServiceEndpointsReply service(ViewAndPlan state, String text, @Nullable String from) {
     var request =
         new Endpoints(ServiceDiagnostics.findService(statusRegistry.serviceState(), text));
-    var reply = queryNode(
-        state, from, request, ServiceEndpointsReply.class, () -> serviceLocally(state, request));
+    var reply =
+        queryNode(
+            state,
+            from,
+            request,
+            ServiceEndpointsReply.class,
+            () -> serviceLocally(state, request));
     var known = statusRegistry.serviceState().services().get(request.service());
-    return known == null ? reply : ServiceDiagnostics.withUnknownEndpoints(reply, known.spec(), state.view());
+    return known == null
+        ? reply
+        : ServiceDiagnostics.withUnknownEndpoints(reply, known.spec(), state.view());
   }
 
   ServiceEndpointsReply serviceLocally(ViewAndPlan state, Endpoints request) {

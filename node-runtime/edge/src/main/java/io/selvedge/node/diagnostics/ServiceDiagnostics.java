@@ -177,13 +177,30 @@ final class ServiceDiagnostics {
   }
 
   /** Adds the endpoints that an edge has not received, because it may not reach their nodes. */
-  static ServiceEndpointsReply withUnknownEndpoints(ServiceEndpointsReply reply, ServiceSpec service, TrustedFabricView view) {
-    var client = view.nodeGrants().filter(each -> each.isEdge() && each.name().equals(reply.from())).findAny().orElse(null);
+  static ServiceEndpointsReply withUnknownEndpoints(
+      ServiceEndpointsReply reply, ServiceSpec service, TrustedFabricView view) {
+    var client =
+        view.nodeGrants()
+            .filter(each -> each.isEdge() && each.name().equals(reply.from()))
+            .findAny()
+            .orElse(null);
     var unknown = new ArrayList<EndpointSelectionVerdict>();
     for (var pod : service.pods()) {
       var grant = pod.node() == null ? null : view.nodeGrant(pod.node());
-      if (client != null && grant != null && grant.isEdge() && !grant.site().equals(client.site()) && !grant.mayReach(client)) {
-        unknown.add(new EndpointSelectionVerdict(pod.name(), grant.name(), "", String.valueOf(pod.address()), "not-allowed", "its node shares no Community with this node", null));
+      if (client != null
+          && grant != null
+          && grant.isEdge()
+          && !grant.site().equals(client.site())
+          && !grant.mayReach(client)) {
+        unknown.add(
+            new EndpointSelectionVerdict(
+                pod.name(),
+                grant.name(),
+                "",
+                String.valueOf(pod.address()),
+                "not-allowed",
+                "its node shares no Community with this node",
+                null));
       }
     }
     var ports = new ArrayList<ServiceEndpointsReply.PortEndpoints>();
@@ -191,9 +208,16 @@ final class ServiceDiagnostics {
       var missing = new ArrayList<EndpointSelectionVerdict>(port.more() > 0 ? List.of() : unknown);
       port.endpoints().forEach(listed -> missing.removeIf(each -> each.pod().equals(listed.pod())));
       var shown = missing.subList(0, Math.min(missing.size(), NOTES_MAX));
-      ports.add(new ServiceEndpointsReply.PortEndpoints(port.at(), port.external(), port.rule(), port.more() + missing.size() - shown.size(), ImmutableCopies.concat(port.endpoints(), shown)));
+      ports.add(
+          new ServiceEndpointsReply.PortEndpoints(
+              port.at(),
+              port.external(),
+              port.rule(),
+              port.more() + missing.size() - shown.size(),
+              ImmutableCopies.concat(port.endpoints(), shown)));
     }
-    return new ServiceEndpointsReply(reply.service(), reply.from(), reply.version(), reply.podSource(), reply.notes(), ports);
+    return new ServiceEndpointsReply(
+        reply.service(), reply.from(), reply.version(), reply.podSource(), reply.notes(), ports);
   }
 
   /** Describes the selections of a derived Service, with their own limit on the endpoints. */
