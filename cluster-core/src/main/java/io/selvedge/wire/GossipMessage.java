@@ -31,7 +31,7 @@ public sealed interface GossipMessage {
    * @param known the digest of the set of scopes that the receiver has announced to the sender;
    *     empty if it has announced none
    * @param digest the digest of the sender's records in all scopes that both nodes replicate
-   * @param hasCloud whether the sender is an edge that receives records from a cloud node
+   * @param hasCloud whether the sender is an edge that receives records from another cloud node
    */
   record Summary(Bytes interests, Bytes known, Bytes digest, boolean hasCloud)
       implements GossipMessage {}

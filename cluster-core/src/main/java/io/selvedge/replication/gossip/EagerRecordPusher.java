@@ -66,11 +66,12 @@ final class EagerRecordPusher {
       return;
     }
     var entry = RecordIndexEntriesForKey.of(RecordIndexEntry.of(record));
-    // The cloud sends Services, policies and pods to every site that it reaches.
-    boolean leftToCloud = from != null && !record.type().isInView() && neighbourhood.hasCloud();
-    effects.targets(index.scope(), urgent, () -> targets(index, urgent, from, effects)).stream()
-        .filter(each ->
-            !leftToCloud || !each.hasCloud() || each.info().site().equals(neighbourhood.site()))
+    // One cloud node sends Services, policies and pods to each edge that it reaches.
+    boolean once =
+        !record.type().isInView()
+            && (replicated.all() || (from != null && neighbourhood.hasCloud()));
+    effects
+        .targets(index.scope(), urgent, once, () -> targets(index, urgent, once, from, effects))
         .forEach(target -> neighbourhood.offer(target, index, entry));
     if (urgent && replicated.all()) {
       recent.addLast(new Revocation(index.scope(), entry, effects.now));
@@ -94,6 +95,7 @@ final class EagerRecordPusher {
   private Collection<GossipNeighbour> targets(
       PerScopeRecordIndex index,
       boolean urgent,
+      boolean once,
       @Nullable GossipNeighbour from,
       GossipEffects effects) {
     var subscribers =
@@ -103,6 +105,10 @@ final class EagerRecordPusher {
                     && (urgent
                         ? neighbourhood.mayPush(each, index)
                         : neighbourhood.mayReceive(each, index)))
+            .filter(each ->
+                !once
+                    || !each.hasCloud()
+                    || (!replicated.all() && each.info().site().equals(neighbourhood.site())))
             .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
             .toList();
     var chosen =

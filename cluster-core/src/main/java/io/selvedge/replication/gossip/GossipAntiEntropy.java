@@ -127,7 +127,7 @@ final class GossipAntiEntropy {
   private void sendSummary(GossipNeighbour to, Bytes digest, GossipEffects effects) {
     var summary =
         new GossipMessage.Summary(
-            replicated.digest(), to.scopesDigest(), digest, neighbourhood.hasCloud());
+            replicated.digest(), to.scopesDigest(), digest, neighbourhood.hasCloudBesides(to));
     if (neighbourhood.send(to, summary, effects)) {
       to.setOpenSummary(effects.tick);
     }
@@ -162,7 +162,7 @@ final class GossipAntiEntropy {
       if (equal) {
         neighbourhood.send(
             from,
-            new GossipMessage.SummaryMatched(summary.digest(), neighbourhood.hasCloud()),
+            new GossipMessage.SummaryMatched(summary.digest(), neighbourhood.hasCloudBesides(from)),
             effects);
       } else if (!shouldYield(from, summary, effects)
           && affordable

@@ -39,15 +39,18 @@ final class GossipEffects {
     this.random = random;
   }
 
-  private record RecipientKey(ReplicationScope scope, boolean urgent) {}
+  private record RecipientKey(ReplicationScope scope, boolean urgent, boolean once) {}
 
   /**
    * Selects push targets once per scope and input, so that records of the same scope can share
    * datagrams.
    */
   Collection<GossipNeighbour> targets(
-      ReplicationScope scope, boolean urgent, Supplier<Collection<GossipNeighbour>> choice) {
-    return targets.computeIfAbsent(new RecipientKey(scope, urgent), _ -> choice.get());
+      ReplicationScope scope,
+      boolean urgent,
+      boolean once,
+      Supplier<Collection<GossipNeighbour>> choice) {
+    return targets.computeIfAbsent(new RecipientKey(scope, urgent, once), _ -> choice.get());
   }
 
   void reject(RecordSubjectId from, GossipRejectionReason reason, String detail) {

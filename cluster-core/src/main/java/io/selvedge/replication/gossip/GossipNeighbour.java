@@ -177,7 +177,10 @@ final class GossipNeighbour {
     return true;
   }
 
-  /** Returns whether the neighbour has last reported that it receives records from a cloud node. */
+  /**
+   * Returns whether the neighbour has last reported that it receives records from another cloud
+   * node.
+   */
   boolean hasCloud() {
     return hasCloud;
   }

@@ -97,7 +97,9 @@ final class GossipNeighbours {
   private String site = "";
   private GossipRateLimitTier rateClass = GossipRateLimitTier.EDGE;
   private long lastChangeTick;
-  private boolean hasCloud;
+
+  /** The cloud node from which this edge receives Services, policies and pods. */
+  private @Nullable GossipNeighbour source;
 
   /** Whether the total send budget has run out, and the waiting records are not yet sent. */
   private boolean backlogged;
@@ -200,7 +202,7 @@ final class GossipNeighbours {
         effects);
     updateHasCloud(effects.now);
     // A cloud node confirms what it pushes, so neither it nor its edges need random polls.
-    if ((revision() != lastRevision && !hasCloud && !replicated.all()) || differs()) {
+    if ((revision() != lastRevision && !hasCloud() && !replicated.all()) || differs()) {
       lastChangeTick = effects.tick;
     }
     lastRevision = revision();
@@ -232,20 +234,36 @@ final class GossipNeighbours {
 
   /** Returns whether this node is an edge to which a cloud node has recently sent a message. */
   boolean hasCloud() {
-    return hasCloud;
+    return source != null;
+  }
+
+  /** Returns whether this edge receives records from a cloud node other than the neighbour. */
+  boolean hasCloudBesides(GossipNeighbour neighbour) {
+    return source != null && source != neighbour;
   }
 
   private void updateHasCloud(Instant now) {
     var since = now.minus(CLOUD_POLL_INTERVAL).minus(ACTIVE_CLOUD_POLL_INTERVAL);
-    boolean before = hasCloud;
-    hasCloud =
-        !replicated.all()
-            && all.stream()
-                .filter(this::isCloudOfEdge)
-                .map(GossipNeighbour::lastSeen)
-                .anyMatch(seen -> seen != null && seen.isAfter(since));
-    if (hasCloud != before) {
-      scheduleConfirmation(all.stream().filter(each -> !isCloudOfEdge(each)).toList());
+    var responding =
+        replicated.all()
+            ? List.<GossipNeighbour>of()
+            : all.stream()
+                .filter(each ->
+                    isCloudOfEdge(each)
+                        && each.lastSeen() instanceof Instant seen
+                        && seen.isAfter(since))
+                .toList();
+    var before = source;
+    if (before == null || !responding.contains(before)) {
+      source = responding.isEmpty() ? null : responding.getFirst();
+    }
+    if (source != before) {
+      boolean concernsPeers = source == null || before == null;
+      scheduleConfirmation(
+          all.stream()
+              .filter(
+                  each -> isCloudOfEdge(each) ? before != null || each != source : concernsPeers)
+              .toList());
     }
   }
 

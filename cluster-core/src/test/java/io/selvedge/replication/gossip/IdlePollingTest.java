@@ -9,7 +9,9 @@ import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
 import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that an idle node polls less often until it receives a new record. */
@@ -47,6 +49,27 @@ class IdlePollingTest {
           (int) node.tick().stream().filter(GossipStateMachine.Send.class::isInstance).count();
     }
     assertThat(unanswered).as("polls in 40 s").isGreaterThan(8);
+  }
+
+  @Test
+  void asksOneCloudNodeForPushesAndAnotherWhenItStopsResponding() {
+    node.addSubscriber(1, new NeighbourInfo("cloud", GossipRateLimitTier.AUTHORITY));
+    node.addSubscriber(2, new NeighbourInfo("cloud", GossipRateLimitTier.CONNECTOR));
+    var declines = new HashMap<RecordSubjectId, Boolean>();
+    for (int tick = 0; tick < 300; tick++) {
+      for (var effect : node.tick()) {
+        if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Summary summary)) {
+          declines.put(to, summary.hasCloud());
+          if (tick < 200 || to.equals(TestGossip.peer(2))) {
+            node.receive(to, new GossipMessage.SummaryMatched(summary.digest(), false));
+          }
+        }
+      }
+      if (tick == 199) {
+        assertThat(declines).isEqualTo(Map.of(TestGossip.peer(1), false, TestGossip.peer(2), true));
+      }
+    }
+    assertThat(declines).containsEntry(TestGossip.peer(2), false);
   }
 
   /**

@@ -5,6 +5,7 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.ProgressPrinter;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.ImmutableCopies;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +55,12 @@ final class FleetBenchCommand extends AbstractBenchCommand {
 
   enum Measured {
     CONNECTOR,
-    EDGE
+    EDGE;
+
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
+    }
   }
 
   FleetBenchCommand() {

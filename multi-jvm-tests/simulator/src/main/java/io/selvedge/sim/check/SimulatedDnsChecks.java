@@ -111,6 +111,9 @@ public final class SimulatedDnsChecks {
     var desiredNodes = world.declaredNodes();
     for (int service : world.workloads().services()) {
       for (var node : desiredNodes) {
+        if (!world.signatures().isHonest(node.signer().key())) {
+          continue; // Its forged records keep it in scopes that it may no longer read.
+        }
         var running =
             desiredNodes.stream()
                 .filter(owner -> receivesEndpoints(node, owner))
