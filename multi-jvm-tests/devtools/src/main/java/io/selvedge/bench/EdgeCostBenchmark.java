@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Measures what a complete edge pays for {@value #SITES} other sites, each of which has a namespace
- * with a Service, a policy and a pod. Traffic is IP bytes on the edge's uplink.
+ * with a Service, a policy and a pod. Traffic is IP bytes on the edge's uplink. An online site has
+ * a tunnel to the connector and has published its addresses, but does not answer other edges.
  */
 record EdgeCostBenchmark(ProgressPrinter progress) implements Benchmark {
   private static final int SITES = 1_000;
@@ -52,11 +53,10 @@ record EdgeCostBenchmark(ProgressPrinter progress) implements Benchmark {
 
   @Override
   public List<BenchmarkMeasurement> measure(GitCheckout build) {
-    var fleet = new FleetBenchmark(1, SITES, ONLINE, SITES, progress);
-    return fleet.inLab(build, lab -> measure(fleet, lab));
+    return new FleetBenchmark(1, SITES, ONLINE, SITES, progress).inLab(build, this::measureIn);
   }
 
-  private List<BenchmarkMeasurement> measure(FleetBenchmark fleet, Lab lab) throws IOException {
+  private List<BenchmarkMeasurement> measureIn(Lab lab) throws IOException {
     var keys = SyntheticNodes.register(SITES).subList(0, ONLINE);
     for (int first = 0; first < SITES; first += 10) {
       writeSites(lab, first, -1);
@@ -82,53 +82,47 @@ record EdgeCostBenchmark(ProgressPrinter progress) implements Benchmark {
     try (var tunnels = new EmulatedTunnels(lab, "cloud", stored.view(), keys, progress)) {
       tunnels.restartDaemons();
       tunnels.connect();
-      try (var agents =
-          new EmulatedAgents(
-              lab.files().resolve("nodes", FleetBenchmark.CONNECTOR),
-              tunnels,
-              keys,
-              stored.view())) {
-        agents.reportOutage();
-        fleet.awaitServed(agents, tunnels);
-        lab.process("b").start();
-        var member = idle(lab, "with a tenth of the peers switched off");
-        return List.of(
-            new BenchmarkMeasurement(
-                "edgeQuietBytesPerSecond",
-                "traffic of an edge without peers, in bytes/s",
-                Unit.COUNT,
-                quiet.bytesPerSecond()),
-            new BenchmarkMeasurement(
-                "edgeTrafficRatio",
-                "  factor while 1% of the sites change each minute",
-                Unit.RATIO,
-                busy.bytesPerSecond() / quiet.bytesPerSecond()),
-            new BenchmarkMeasurement(
-                "edgeOfflinePeersRatio",
-                "  factor in a Community whose members are offline",
-                Unit.RATIO,
-                offline.bytesPerSecond() / quiet.bytesPerSecond()),
-            new BenchmarkMeasurement(
-                "edgeCommunityRatio",
-                "  factor if nine tenths of them are online",
-                Unit.RATIO,
-                member.bytesPerSecond() / quiet.bytesPerSecond()),
-            new BenchmarkMeasurement(
-                "edgeCommunityCpuRatio",
-                "  the same for CPU time",
-                Unit.RATIO,
-                member.cpuMillis() / quiet.cpuMillis()),
-            new BenchmarkMeasurement(
-                "edgeCommunityMemoryRatio",
-                "  the same for memory",
-                Unit.RATIO,
-                member.residentBytes() / quiet.residentBytes()),
-            new BenchmarkMeasurement(
-                "firstPacketRoundTrips",
-                "round trips through the relay until an unused peer answers",
-                Unit.RATIO,
-                firstPacket(lab)));
-      }
+      var _ =
+          EmulatedAgents.publishOwnRecords(
+              lab.files().resolve("nodes", FleetBenchmark.CONNECTOR), tunnels, keys, stored.view());
+      lab.process("b").start();
+      var member = idle(lab, "with a tenth of the peers switched off");
+      return List.of(
+          new BenchmarkMeasurement(
+              "edgeQuietBytesPerSecond",
+              "traffic of an edge without peers, in bytes/s",
+              Unit.COUNT,
+              quiet.bytesPerSecond()),
+          new BenchmarkMeasurement(
+              "edgeTrafficRatio",
+              "  factor while 1% of the sites change each minute",
+              Unit.RATIO,
+              busy.bytesPerSecond() / quiet.bytesPerSecond()),
+          new BenchmarkMeasurement(
+              "edgeOfflinePeersRatio",
+              "  factor in a Community whose members are offline",
+              Unit.RATIO,
+              offline.bytesPerSecond() / quiet.bytesPerSecond()),
+          new BenchmarkMeasurement(
+              "edgeCommunityRatio",
+              "  factor if nine tenths of them are online",
+              Unit.RATIO,
+              member.bytesPerSecond() / quiet.bytesPerSecond()),
+          new BenchmarkMeasurement(
+              "edgeCommunityCpuRatio",
+              "  the same for CPU time",
+              Unit.RATIO,
+              member.cpuMillis() / quiet.cpuMillis()),
+          new BenchmarkMeasurement(
+              "edgeCommunityMemoryRatio",
+              "  the same for memory",
+              Unit.RATIO,
+              member.residentBytes() / quiet.residentBytes()),
+          new BenchmarkMeasurement(
+              "firstPacketRoundTrips",
+              "round trips through the relay until an unused peer answers",
+              Unit.RATIO,
+              firstPacket(lab)));
     }
   }
 

@@ -168,12 +168,13 @@ final class EmulatedAgents implements AutoCloseable {
    * have added the edges' public addresses. This replaces the installation of a real fleet, which
    * takes weeks.
    */
-  private EmulatedTunnels.StoredRecords publishOwnRecords(
+  static EmulatedTunnels.StoredRecords publishOwnRecords(
       Path connectorFiles,
       EmulatedTunnels tunnels,
       List<SyntheticNodes.PrivateKeys> keys,
       TrustedFabricView view)
       throws IOException {
+    var settings = NodeSettings.load(connectorFiles.resolve("node.conf"));
     for (long start = System.nanoTime();
         System.nanoTime() - start < PUBLISH_TIMEOUT.toNanos();
         Await.sleep(Duration.ofSeconds(10))) {
@@ -360,7 +361,7 @@ final class EmulatedAgents implements AutoCloseable {
     }
   }
 
-  private void send(DatagramChannel channel, IpAddress to, int port, Bytes datagram) {
+  private static void send(DatagramChannel channel, IpAddress to, int port, Bytes datagram) {
     try {
       channel.send(
           ByteBuffer.wrap(datagram.toArray()), new InetSocketAddress(to.toInetAddress(), port));

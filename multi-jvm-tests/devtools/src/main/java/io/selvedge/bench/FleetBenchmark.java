@@ -319,7 +319,7 @@ record FleetBenchmark(
     }
   }
 
-  void awaitServed(EmulatedAgents agents, EmulatedTunnels tunnels) throws IOException {
+  private void awaitServed(EmulatedAgents agents, EmulatedTunnels tunnels) throws IOException {
     for (long start = System.nanoTime();
         agents.served() < connected;
         Await.sleep(Duration.ofSeconds(3))) {
