@@ -189,13 +189,6 @@ final class IncrementalPeerPlanner {
       if (!Objects.equals(member, members.get(node))) {
         members = members.with(node, member);
       }
-      replan(
-          planner,
-          node,
-          member == null || conditions.wants(node) ? peering : null,
-          here,
-          view,
-          updates);
     }
     var usage = conditions.usage();
     onDemand =
@@ -206,6 +199,10 @@ final class IncrementalPeerPlanner {
                 ? fallbackRoutes(planner, here, members.values())
                 : onDemand.routes(),
             usage == null ? Set.of() : usage.offline());
+    for (var node : toReplan) {
+      boolean unused = onDemand.contains(node) && !conditions.wants(node);
+      replan(planner, node, unused ? null : resolver.with(node), here, view, updates);
+    }
     apply(updates, own);
     for (var node : toReplan) {
       var cached = cache.get(node);
@@ -253,12 +250,12 @@ final class IncrementalPeerPlanner {
                 ? TunnelEndpointNode.of(view, node)
                 : TunnelEndpointNode.withoutEndpoints(view, node),
             planner.settings(),
-            planner.conditions().isRelayedOnly(node));
+            onDemand.contains(node) && planner.conditions().isRelayedOnly(node));
     if (known == null
         || !known.inputs().equals(inputs)
         || planner.settings().payload().connectors().containsKey(node)) {
       var plan = planner.plan(peering, inputs.here(), inputs.there());
-      if (inputs.relayedOnly() && plan.relayed().endToEnd() != null) {
+      if (inputs.relayedOnly()) {
         plan = plan.onlyRelayed();
       }
       if (known != null && known.plan().equals(plan)) {

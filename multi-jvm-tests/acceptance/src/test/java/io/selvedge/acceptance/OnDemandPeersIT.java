@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("lab")
 class OnDemandPeersIT {
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final List<String> EDGES = List.of("edge1", "edge2", "edge3");
   private static final int SWITCHED_OFF = 100;
   private static final String LAB =

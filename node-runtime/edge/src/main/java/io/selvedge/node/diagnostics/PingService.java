@@ -12,7 +12,6 @@ import io.selvedge.node.status.NodeStatusRegistry.ViewAndPlan;
 import io.selvedge.paths.PathHealth;
 import io.selvedge.paths.PathQuality;
 import io.selvedge.paths.PathRttLossEstimator;
-import io.selvedge.paths.PeerHealth;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -178,10 +177,10 @@ final class PingService {
     var status = remoteNodes.statusRegistry();
     var name = DiagnosticsService.name(state, node);
     Supplier<PathHealth> health =
-        () ->
-            status.tunnels().health().get(name) instanceof PeerHealth known
-                ? known.health()
-                : PathHealth.UNKNOWN;
+        () -> {
+          var known = status.tunnels().health().get(name);
+          return known == null ? PathHealth.UNKNOWN : known.health();
+        };
     long end =
         System.nanoTime() + (health.get() == PathHealth.UNKNOWN ? CONNECT_TIMEOUT.toNanos() : 0);
     status.connect(peer.pods().first().gateway());
