@@ -246,7 +246,7 @@ class IntentReconcilerTest {
     long before = threads.getCurrentThreadAllocatedBytes();
     reconciler.reconcile(next);
 
-    assertThat((threads.getCurrentThreadAllocatedBytes() - before) / (2 * count))
+    assertThat((threads.getCurrentThreadAllocatedBytes() - before) / (2L * count))
         .as("allocated bytes per existing record, of which each Service has two")
         .isLessThan(800);
   }

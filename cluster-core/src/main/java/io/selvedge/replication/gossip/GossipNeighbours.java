@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
@@ -248,10 +249,8 @@ final class GossipNeighbours {
         replicated.all()
             ? List.<GossipNeighbour>of()
             : all.stream()
-                .filter(each ->
-                    isCloudOfEdge(each)
-                        && each.lastSeen() instanceof Instant seen
-                        && seen.isAfter(since))
+                .filter(this::isCloudOfEdge)
+                .filter(each -> Objects.requireNonNullElse(each.lastSeen(), since).isAfter(since))
                 .toList();
     var before = source;
     if (before == null || !responding.contains(before)) {

@@ -26,6 +26,7 @@ record EdgeCostBenchmark(ProgressPrinter progress) implements Benchmark {
   private static final int ONLINE = SITES * 9 / 10;
   private static final Duration PERIOD = Duration.ofMinutes(1);
 
+  @SuppressWarnings("InlineFormatString") // too long for its caller
   private static final String SITE =
       """
       ---
