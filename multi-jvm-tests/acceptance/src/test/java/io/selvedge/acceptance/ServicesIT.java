@@ -105,8 +105,11 @@ class ServicesIT {
     assertThat(selvedge(0, "service", "till", "--from", "edge1"))
         .contains("uses the nearest endpoints, which are in the same site")
         .containsPattern("edge2-a +edge2 +\\S+ +chosen")
-        .containsPattern("edge3-a .* not-allowed +its node shares no Community")
+        .doesNotContain("edge3-a")
         .containsPattern("cloud1-a .* (not-nearest|far)");
+    var cloud = "--config=" + fabric.lab().files().resolve("nodes/cloud1/node.conf");
+    assertThat(selvedge(0, "service", "till", "--from", "edge1", cloud))
+        .containsPattern("edge3-a .* not-allowed +its node shares no Community");
     assertThat(
             selvedge(
                 1, "service", "apart", "--from", fabric.lab().podAddress("edge1-a"), "-o", "json"))
@@ -396,7 +399,10 @@ class ServicesIT {
   }
 
   private String selvedge(int code, String... command) throws IOException, InterruptedException {
-    var arguments = Stream.concat(Stream.of(command), Stream.of("--lab", fabric.lab().name()));
+    boolean hasConfig = command[command.length - 1].startsWith("--config=");
+    var arguments =
+        Stream.concat(
+            Stream.of(command), hasConfig ? Stream.of() : Stream.of("--lab", fabric.lab().name()));
     var forked =
         ForkedSelvedge.start(directory.resolve("output"), arguments.toArray(String[]::new));
     assertThat(forked.process().waitFor()).as(forked.readOutput()).isEqualTo(code);
