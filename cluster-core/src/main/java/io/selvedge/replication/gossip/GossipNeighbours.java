@@ -246,7 +246,7 @@ final class GossipNeighbours {
   private void updateHasCloud(Instant now) {
     var since = now.minus(CLOUD_POLL_INTERVAL).minus(ACTIVE_CLOUD_POLL_INTERVAL);
     var responding =
-        replicated.all()
+        replicated.all() || rateClass != GossipRateLimitTier.EDGE
             ? List.<GossipNeighbour>of()
             : all.stream()
                 .filter(this::isCloudOfEdge)

@@ -270,7 +270,13 @@ public final class GossipStateMachine {
       case MessageReceived(var from, var message) -> receive(from, message, effects);
       case LanRecordsReceived(var about, var announced) ->
           announced.forEach(bytes -> receiveRecord(bytes, about, null, effects));
-      case RecordsPublished(var published) -> publish(published, effects);
+      case RecordsPublished(var published) -> {
+        publish(published, effects);
+        // An edge whose own addresses have changed may have lost tunnels and messages.
+        if (!replicated.all() && effects.stored.stream().anyMatch(each -> each.type().isInView())) {
+          neighbourhood.wake(ticks);
+        }
+      }
       case NeighboursChanged changed ->
           neighbourhood
               .update(changed, effects)

@@ -107,7 +107,16 @@ class ConnectorScaleOutSimulationTest {
             0);
     world = new SimulatedFabric(scenario, BugInjectionHooks.PRODUCTION, new EventTrace(0));
     world.observer(new SafetyInvariants(world));
-    new ScenarioRunner(world).schedule();
+    var runner = new ScenarioRunner(world);
+    runner.schedule();
+    // Pods use all pairs, so that the edges of this large Community stay connected.
+    for (long at : List.of(10_000L, 15_000L)) {
+      for (int from : EDGES) {
+        EDGES.stream()
+            .filter(to -> to != from)
+            .forEach(to -> runner.schedule(new ScenarioEvent.PodPacketSent(at, from, to)));
+      }
+    }
   }
 
   /** Returns the connectors to which each edge has a tunnel, and checks its connectivity. */
