@@ -242,6 +242,10 @@ public sealed interface Payload
       members = ImmutableCopies.sortedSet(members);
     }
 
+    public static boolean anyLists(List<Community> communities, RecordSubjectId node) {
+      return communities.stream().anyMatch(each -> each.members.contains(node));
+    }
+
     @Override
     public RecordType type() {
       return RecordType.COMMUNITY;

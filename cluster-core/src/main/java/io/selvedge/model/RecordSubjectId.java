@@ -19,7 +19,9 @@ public record RecordSubjectId(String cluster, String uid) implements Comparable<
     if (slash < 0) {
       throw new IllegalArgumentException("invalid subject '" + text + "': expected cluster/uid");
     }
-    return new RecordSubjectId(text.substring(0, slash), text.substring(slash + 1));
+    // Each record of a node names it twice, and a view retains the records of thousands of nodes.
+    return new RecordSubjectId(
+        text.substring(0, slash).intern(), text.substring(slash + 1).intern());
   }
 
   @Override

@@ -80,7 +80,12 @@ public sealed interface AuditedStateFact {
   record ReportedTunnelState(String reporter, TunnelHealth health, String detail, boolean undated)
       implements AuditedStateFact {}
 
-  /** The declaration of a Community, with the ids of its member nodes. */
+  /**
+   * The declaration of a Community.
+   *
+   * @param members the ids of the member nodes; empty for a large Community, whose members are the
+   *     nodes that declare it
+   */
   record CommunityDeclaration(List<String> members) implements AuditedStateFact {}
 
   /** The version with which a node's agent has started. */

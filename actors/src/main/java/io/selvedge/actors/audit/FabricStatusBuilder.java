@@ -153,7 +153,7 @@ final class FabricStatusBuilder {
         nodeList,
         ranked.stream().map(SortableTunnel::tunnel).toList(),
         communities.stream()
-            .flatMap(each -> community(each, removedNames))
+            .flatMap(each -> community(each, removedNames, nodeList))
             .sorted(Comparator.comparing(Community::name))
             .toList(),
         List.copyOf(services.values()));
@@ -308,14 +308,18 @@ final class FabricStatusBuilder {
         && Collections.disjoint(a.communities(), b.communities());
   }
 
-  private Stream<Community> community(TimestampedFact dated, Map<String, String> removedNames) {
+  private Stream<Community> community(
+      TimestampedFact dated, Map<String, String> removedNames, List<Node> all) {
     return dated.fact() instanceof AuditedStateFact.CommunityDeclaration(var members)
         ? Stream.of(
             new Community(
                 dated.entity().id(),
                 dated.since(),
-                members.stream()
-                    .map(id -> removedNames.getOrDefault(id, name(id)))
+                (members.isEmpty()
+                        ? all.stream()
+                            .filter(node -> node.communities().contains(dated.entity().id()))
+                            .map(Node::name)
+                        : members.stream().map(id -> removedNames.getOrDefault(id, name(id))))
                     .sorted()
                     .toList()))
         : Stream.of();

@@ -15,6 +15,7 @@ import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.TextFormatting;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the events of Community, service and membership entities to audit events. */
@@ -37,6 +38,12 @@ final class ResourceAuditEventMapper {
             ? mapped.causedByIntent(version, "selected by the labels of the nodes")
             : mapped;
       }
+      case ResourceEvent.MembersChanged(var version, var added, var removed) ->
+          declared(
+              version,
+              "with %d added and " + removed.size() + " removed members",
+              added.members().size(),
+              new AuditedStateFact.CommunityDeclaration(List.of()));
       case ResourceEvent.Declared(var version, ServiceSpec spec) ->
           declared(version, "with %d pods", spec.pods().size(), fact(spec));
       case ResourceEvent.Declared(var version, ClusterSetAdmission admission) ->

@@ -27,6 +27,10 @@ import java.util.TreeSet;
  */
 public final class AckedDesiredStateCache {
   private final Map<EntityId, Object> desired = new HashMap<>();
+
+  /** The acknowledged sections of the large Communities, which have no entry in {@code desired}. */
+  private final Map<EntityId, Map<Integer, Object>> sections = new HashMap<>();
+
   private final NavigableSet<EntityId> removedServices = new TreeSet<>();
   private IntentVersion version = IntentVersion.NONE;
   private LastRoutingInputs routed = LastRoutingInputs.NONE;
@@ -73,6 +77,7 @@ public final class AckedDesiredStateCache {
 
   public void clear() {
     desired.clear();
+    sections.clear();
     removedServices.clear();
     notJoined.clear();
     routed = LastRoutingInputs.NONE;
@@ -102,6 +107,14 @@ public final class AckedDesiredStateCache {
    * acknowledges one again.
    */
   boolean needsSending(EntityId to, EntityCommand command) {
+    if (command instanceof ResourceCommand.SetMembers members) {
+      desired.remove(to);
+      var known = sections.computeIfAbsent(to, _ -> new HashMap<>());
+      return known.computeIfPresent(
+              members.section(), (_, old) -> old.equals(desired(members)) ? old : null)
+          == null;
+    }
+    sections.remove(to);
     boolean changed = !desired(command).equals(desired.get(to));
     if (changed) {
       desired.remove(to);
@@ -123,6 +136,12 @@ public final class AckedDesiredStateCache {
         return;
       }
       notJoined.put(envelope.to(), problems.getFirst());
+    }
+    if (envelope.command() instanceof ResourceCommand.SetMembers members) {
+      sections
+          .computeIfAbsent(envelope.to(), _ -> new HashMap<>())
+          .put(members.section(), desired(members));
+      return;
     }
     desired.put(envelope.to(), desired(envelope.command()));
     if (envelope.command() instanceof ResourceCommand.Remove
@@ -149,6 +168,8 @@ public final class AckedDesiredStateCache {
     return switch (command) {
       case NodeCommand.SetDesiredState(_, var spec) -> spec;
       case ResourceCommand.SetDesiredState(_, var record) -> record;
+      case ResourceCommand.SetMembers(_, _, var community, var mayAdd) ->
+          List.of(community, mayAdd);
       default -> command.getClass();
     };
   }

@@ -44,6 +44,9 @@ public final class IntentToCommandsTranslator {
   /** The code of the problem that a Community is in effect without one of its members. */
   public static final String IGNORED_MEMBER = "ignored-member";
 
+  /** The code of the warning that an object is in effect, but near one of its limits. */
+  public static final String NEAR_LIMIT = "near-limit";
+
   private final Intent intent;
   private final IntentSnapshot snapshot;
   private final SortedSet<String> revoked;

@@ -13,6 +13,7 @@ import io.selvedge.actors.entity.MessageChunks;
 import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.actors.resource.ResourceCommand;
+import io.selvedge.actors.resource.ResourceCommand.SetMembers;
 import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -42,6 +43,15 @@ import org.jspecify.annotations.Nullable;
  * commands were not acknowledged or caused a problem. An instance is used once.
  */
 final class IntentTranslationRun {
+  /** The size above which a Community is sent in sections, and only its changes are journaled. */
+  private static final int MAX_MEMBERS_AT_ONCE = 256;
+
+  /** The number of members that fit into the heap of an edge. */
+  private static final int MAX_MEMBERS = 20_000;
+
+  /** The room in a grant, which is one record, for the names of the node's Communities. */
+  private static final int MAX_COMMUNITY_BYTES = 12_000;
+
   private final IntentSnapshot intent;
   private final Set<String> revoked;
   private final FabricInventorySnapshot directory;
@@ -85,10 +95,12 @@ final class IntentTranslationRun {
    */
   IntentToCommandsTranslator.RoutedCommands routes(Map<String, Payload> memberships) {
     var affected = affectedSince(acked.routed());
+    // Communities come first, so that a removal does not wait for thousands of new grants.
+    var communities = route(affected.communities(), this::routeCommunity);
     var pending =
         new ObjectNames(
             route(affected.nodes(), this::routeNode),
-            route(affected.communities(), this::routeCommunity),
+            communities,
             route(affected.services(), this::routeService));
     // A membership ends through a new version of its record, never through omission.
     memberships.forEach((name, payload) -> declare(EntityKind.MEMBERSHIP, name, payload));
@@ -165,6 +177,18 @@ final class IntentTranslationRun {
       send(entity, new NodeCommand.Remove(directory.intentVersion(), reason));
       return;
     }
+    int bytes = communitiesOf(name).stream().mapToInt(each -> each.length() + 3).sum();
+    if (bytes > MAX_COMMUNITY_BYTES / 2
+        && !isWithin(
+            bytes,
+            MAX_COMMUNITY_BYTES,
+            Problem.error(
+                    "the Communities of node %s have names of %d bytes, and the node is not updated above %d"
+                        .formatted(name, bytes, MAX_COMMUNITY_BYTES),
+                    "remove the node from spec.members or spec.nodeSelector of some Communities")
+                .aboutNode(name))) {
+      return; // The records of the Communities still remove the node from them.
+    }
     var peers = new TreeSet<RecordSubjectId>();
     backbonePeers(name).stream()
         .flatMap(peer -> Stream.ofNullable(subject(peer)))
@@ -214,7 +238,44 @@ final class IntentTranslationRun {
         members.add(subject);
       }
     }
-    declare(EntityKind.COMMUNITY, name, new Community(name, members, community.keepConnected()));
+    if (members.size() <= MAX_MEMBERS_AT_ONCE) {
+      declare(EntityKind.COMMUNITY, name, new Community(name, members, community.keepConnected()));
+      return;
+    }
+    var entity = new EntityId(EntityKind.COMMUNITY, name);
+    boolean fits =
+        isWithin(
+            members.size(),
+            MAX_MEMBERS,
+            Problem.error(
+                    "Community %s has %d members, and gains none while it has more than %d"
+                        .formatted(name, members.size(), MAX_MEMBERS),
+                    "reduce spec.members or spec.nodeSelector, or set spec.splitBy")
+                .withSubject(entity.problemSubject()));
+    var sections = members.stream().collect(Collectors.groupingBy(SetMembers::sectionOf));
+    for (int i = 0; i < SetMembers.SECTIONS; i++) {
+      var section = new TreeSet<>(sections.getOrDefault(i, List.of()));
+      send(
+          entity,
+          new SetMembers(
+              directory.intentVersion(),
+              i,
+              new Community(name, section, community.keepConnected()),
+              fits));
+    }
+  }
+
+  /** Reports the error above a limit, and as a warning from 80% of it. */
+  private boolean isWithin(int used, int limit, Problem error) {
+    if (used > limit) {
+      problems.add(error);
+    } else if (used > 0.8 * limit) {
+      problems.add(
+          error
+              .withSeverity(Problem.Severity.WARNING)
+              .withCode(IntentToCommandsTranslator.NEAR_LIMIT));
+    }
+    return used <= limit;
   }
 
   private void routeService(String name) {
@@ -243,7 +304,7 @@ final class IntentTranslationRun {
     if (!acked.needsSending(entity, command)) {
       return;
     }
-    if (size(command) <= MessageChunks.MAX_BYTES) {
+    if (entity.kind() == EntityKind.COMMUNITY || size(command) <= MessageChunks.MAX_BYTES) {
       outgoing.add(new CommandEnvelope(entity, command));
     } else {
       var kind = entity.kind().name();
@@ -287,10 +348,6 @@ final class IntentTranslationRun {
    * its text form is long and there may be thousands of services.
    */
   private static int size(EntityCommand command) {
-    if (command instanceof ResourceCommand.SetDesiredState(_, Community community)) {
-      // The frame size in sharding.conf leaves room for a Community of ten times that size.
-      return (command.toString().length() + 24 * community.members().size()) / 10;
-    }
     return command instanceof ResourceCommand.SetDesiredState(_, var payload)
         ? 2 * RecordCodec.payload(payload).size()
         : MessageChunks.size(command.toString());

@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -388,7 +389,11 @@ public final class IntentReconciler {
       BiConsumer<CommandEnvelope, List<Problem>> onReply)
       throws NoReplyException, InterruptedException {
     int eventCount = 0;
-    for (var part : MessageChunks.of(outgoing, _ -> 1, MAX_IN_FLIGHT)) {
+    // Commands for one entity, such as a Community's sections, would time out while they wait.
+    var seen = new HashSet<EntityId>();
+    for (var part :
+        MessageChunks.of(
+            outgoing, each -> seen.add(each.to()) ? 1 : MAX_IN_FLIGHT, MAX_IN_FLIGHT)) {
       var answers = part.stream().map(this::send).toList();
       for (int i = 0; i < part.size(); i++) {
         var outcome = await(answers.get(i));

@@ -143,8 +143,9 @@ public record PublishedRecordVersions(
     for (var record : records.values()) {
       if (record.scope().equals(scope)) {
         long rosterNumber =
-            record
-                .decode()
+            Optional.of(record)
+                .filter(each -> each.type().equals(RecordType.ROSTER))
+                .flatMap(SignedRecord::decode)
                 .map(decoded -> decoded.payload() instanceof Roster of ? of : null)
                 .map(Roster::publication)
                 .orElse(0L);

@@ -76,6 +76,15 @@ public abstract sealed class AbstractResourceEntity
           builder.emit(new ResourceEvent.Declared(version, desired));
         }
       }
+      case ResourceCommand.SetMembers section -> {
+        var version = section.intentVersion();
+        if (isCurrent(state, version)) {
+          var change = CommunityEntity.changeOf(section, state);
+          if (!isUnchanged(state, version, CommunityEntity.after(change, state))) {
+            builder.emit(change);
+          }
+        }
+      }
       case ResourceCommand.Remove(_, var version) -> {
         if (isCurrent(state, version) && needsRemoval(state, version)) {
           builder.emit(new ResourceEvent.Removed(version));
@@ -97,6 +106,11 @@ public abstract sealed class AbstractResourceEntity
     return switch (event) {
       case ResourceEvent.Declared(var version, var desired) ->
           new Active(version, desired, published.inEpoch(version.epoch()));
+      case ResourceEvent.MembersChanged change ->
+          evolve(
+              state,
+              new ResourceEvent.Declared(
+                  change.intentVersion(), CommunityEntity.after(change, state)));
       case ResourceEvent.Removed(var version) ->
           new Removed(version, published.inEpoch(version.epoch()));
       case ResourceEvent.Recovered(var record) -> state.with(published.recovered(record));

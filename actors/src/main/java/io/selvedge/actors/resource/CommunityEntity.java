@@ -4,10 +4,12 @@ package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.actors.publication.RecordBatchBuilder;
+import io.selvedge.actors.resource.ResourceCommand.SetMembers;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
 import java.util.TreeSet;
@@ -56,6 +58,37 @@ public final class CommunityEntity extends AbstractResourceEntity {
       publication.publish(subject(i), new Community(name, part, keepConnected));
     }
     return publication;
+  }
+
+  static ResourceEvent.MembersChanged changeOf(SetMembers command, ResourceState state) {
+    var desired = command.community();
+    var added = new TreeSet<>(desired.members());
+    var removed = new ArrayList<RecordSubjectId>();
+    for (var member : publishedMembers(state)) {
+      if (SetMembers.sectionOf(member) == command.section() && !added.remove(member)) {
+        removed.add(member);
+      }
+    }
+    return new ResourceEvent.MembersChanged(
+        command.intentVersion(),
+        new Community(
+            desired.name(), command.mayAdd() ? added : new TreeSet<>(), desired.keepConnected()),
+        removed);
+  }
+
+  static Community after(ResourceEvent.MembersChanged change, ResourceState state) {
+    var members = publishedMembers(state);
+    change.removed().forEach(members::remove);
+    members.addAll(change.added().members());
+    return new Community(change.added().name(), members, change.added().keepConnected());
+  }
+
+  /** Reads the records, because only they are complete after the journal has been restored. */
+  private static TreeSet<RecordSubjectId> publishedMembers(ResourceState state) {
+    var members = new TreeSet<RecordSubjectId>();
+    SignedRecordFilters.payloads(state.published().all(), Community.class)
+        .forEach(part -> members.addAll(part.members()));
+    return members;
   }
 
   private RecordSubjectId subject(int part) {

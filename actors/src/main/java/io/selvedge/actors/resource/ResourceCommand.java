@@ -9,6 +9,7 @@ import io.selvedge.model.ClusterSetAdmission;
 import io.selvedge.model.ClusterSetMembership;
 import io.selvedge.model.MemberClusterProfile;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
@@ -28,6 +29,27 @@ public sealed interface ResourceCommand extends EntityCommand {
             throw new IllegalArgumentException(
                 "no entity exists for record type " + payload.type());
       };
+    }
+  }
+
+  /**
+   * Declares the members in one section of a Community that is too large for one command.
+   *
+   * @param community has only the members whose {@link #sectionOf section} is the given one
+   * @param mayAdd false if the Community exceeds its limit, so that only removals take effect
+   */
+  record SetMembers(
+      IntentVersion intentVersion, int section, Payload.Community community, boolean mayAdd)
+      implements ResourceCommand {
+    public static final int SECTIONS = 64;
+
+    public static int sectionOf(RecordSubjectId member) {
+      return Math.floorMod(member.uid().hashCode(), SECTIONS);
+    }
+
+    @Override
+    public EntityKind kind() {
+      return EntityKind.COMMUNITY;
     }
   }
 

@@ -4,7 +4,9 @@ package io.selvedge.actors.resource;
 
 import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.model.Payload;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.replication.record.SignedRecord;
+import java.util.List;
 
 /**
  * A journaled event of a Community or service entity. Class and field names are stored in the
@@ -13,6 +15,11 @@ import io.selvedge.replication.record.SignedRecord;
 public sealed interface ResourceEvent {
   /** The Community or service was declared, or its desired state changed. */
   record Declared(IntentVersion intentVersion, Payload payload) implements ResourceEvent {}
+
+  /** A large Community gained or lost members, compared with its published records. */
+  record MembersChanged(
+      IntentVersion intentVersion, Payload.Community added, List<RecordSubjectId> removed)
+      implements ResourceEvent {}
 
   /** The Community or Service was removed from the desired state. */
   record Removed(IntentVersion intentVersion) implements ResourceEvent {}

@@ -48,6 +48,17 @@ class FabricStatusBuilderTest {
     assertThat(builder.at(later, Map::of).nodes().getFirst().since()).isEqualTo(Instant.EPOCH);
   }
 
+  @Test
+  void takesTheMembersOfALargeCommunityFromTheNodes() {
+    node("b", "edge", "fleet");
+    node("a", "edge", "fleet", "line");
+    node("c", "edge", "line");
+    add(EntityKind.COMMUNITY, "fleet", new AuditedStateFact.CommunityDeclaration(List.of()));
+
+    assertThat(builder.at(Instant.EPOCH, Map::of).communities().getFirst().members())
+        .containsExactly("a", "b");
+  }
+
   private void node(String name, String role, String... communities) {
     var fact =
         new AuditedStateFact.DeclaredNodeAttributes(

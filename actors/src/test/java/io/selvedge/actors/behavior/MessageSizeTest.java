@@ -191,6 +191,8 @@ class MessageSizeTest {
         services.put("shop/till-" + node, service("till-" + node, name));
       }
     }
+    var everyone = new TreeSet<>(nodes.keySet().stream().map("beijing."::concat).toList());
+    communities.put("fleet", new CommunityIntent("fleet", everyone));
     var pool = new PodPool(Cidr.parse("10.128.0.0/10"), 26);
     var fabric =
         new FabricIntent(

@@ -31,6 +31,7 @@ import io.selvedge.model.ConnectorPorts;
 import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.HealthChange;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent.FabricIntent;
 import io.selvedge.model.Intent.NodeIntent;
 import io.selvedge.model.Intent.PodPool;
@@ -220,7 +221,13 @@ public final class EventExamples {
 
   private static List<Object> community() {
     var line = new Community("line", new TreeSet<>(List.of(EDGE1, EDGE2)));
-    return named(line, record(EDGE1, new ReplicationScope.OfCommunity("line"), line));
+    return ImmutableCopies.concat(
+        named(line, record(EDGE1, new ReplicationScope.OfCommunity("line"), line)),
+        List.of(
+            new ResourceEvent.MembersChanged(
+                INTENT_VERSION,
+                new Community("line", new TreeSet<>(List.of(EDGE1))),
+                List.of(EDGE2))));
   }
 
   private static List<Object> service() {

@@ -66,9 +66,10 @@ final class EagerRecordPusher {
       return;
     }
     var entry = RecordIndexEntriesForKey.of(RecordIndexEntry.of(record));
-    // One cloud node sends Services, policies and pods to each edge that it reaches.
+    // One cloud node sends Services, policies and pods to each edge that it reaches. The same
+    // applies to the records of the members that an edge does not list.
     boolean once =
-        !record.type().isInView()
+        (!record.type().isInView() || replicated.isUnlisted(index.hash()))
             && (replicated.all() || (from != null && neighbourhood.hasCloud()));
     effects
         .targets(index.scope(), urgent, once, () -> targets(index, urgent, once, from, effects))

@@ -47,6 +47,11 @@ final class GossipAntiEntropy {
    */
   private static final int MAX_OFFERED_SCOPES = 16;
 
+  /**
+   * The records of members that are queued at once, so that other records wait at most a second.
+   */
+  private static final int MAX_UNREQUESTED = 512;
+
   /** The CPU cost of signing a datagram, in units of one index entry examined. */
   private static final int SIGNATURE_COST = 100;
 
@@ -232,7 +237,21 @@ final class GossipAntiEntropy {
       return;
     }
     if (scope == null) {
-      var local = scopeBuckets(sharedScopes(from, rangeOf(buckets)), buckets.bits());
+      var shared = sharedScopes(from, rangeOf(buckets));
+      var local = scopeBuckets(shared, buckets.bits());
+      // Requesting each scope of an empty bucket would be slow for thousands of members.
+      boolean room = true;
+      for (var index :
+          neighbourhood.members.sharedWith(from).isEmpty()
+              ? List.<PerScopeRecordIndex>of()
+              : shared) {
+        int bucket = HashBuckets.bucketOf(index.hash(), buckets.bits());
+        if (buckets.digests().longAt((bucket - buckets.first()) * Long.BYTES) == 0) {
+          local[bucket] = 0;
+          room =
+              room && from.pushQueue().size() < MAX_UNREQUESTED && offerAll(from, index, effects);
+        }
+      }
       compareSome(
           differing(buckets, local),
           AntiEntropyPhase.SCOPES,
@@ -336,7 +355,7 @@ final class GossipAntiEntropy {
     for (var entry : entries(from, scope, listing.after(), listing.upTo())) {
       var listed = remote.remove(entry.slotHash());
       var difference = RecordSyncDecision.between(entry, listed);
-      if (difference.missingRemotely() && index != null && from.covers(index.hash())) {
+      if (difference.missingRemotely() && index != null && neighbourhood.mayReceive(from, index)) {
         neighbourhood.offerRequested(from, index, entry, effects);
       }
       if (difference.missingLocally() && listed != null) {
@@ -353,7 +372,9 @@ final class GossipAntiEntropy {
   void receive(GossipNeighbour from, GossipMessage.Pull pull, GossipEffects effects) {
     from.chargeWork(pull.slots().size());
     var index = records.index(pull.scope());
-    if (mayCompare(from, pull.scope(), effects) && index != null && from.covers(index.hash())) {
+    if (mayCompare(from, pull.scope(), effects)
+        && index != null
+        && neighbourhood.mayReceive(from, index)) {
       for (var slot : pull.slots()) {
         var entry = index.entry(slot);
         if (entry != null) {
@@ -402,6 +423,14 @@ final class GossipAntiEntropy {
 
   private void sendDigests(GossipNeighbour to, GossipEffects effects) {
     var sharedScopes = sharedScopes(to, HashBuckets.Range.ALL);
+    if (!neighbourhood.members.sharedWith(to).isEmpty()) {
+      // Lost revocations and removals must not wait until thousands of members have been compared.
+      sharedScopes.stream()
+          .filter(index ->
+              index.scope() instanceof ReplicationScope.Fabric
+                  || (index.scope() instanceof ReplicationScope.OfCommunity && index.size() > 2))
+          .forEach(index -> compareScope(to, index, effects));
+    }
     int bits = HashBuckets.bits(sharedScopes.size());
     if (bits == 0) {
       sendScopeDigests(to, HashBuckets.Range.ALL, effects);
@@ -497,7 +526,7 @@ final class GossipAntiEntropy {
           var sum = Digests.sha256();
           sharedScopes(peer, HashBuckets.Range.ALL, charge)
               .forEach(index -> sum.update(digestInput(index)));
-          return Sha256.truncated(sum);
+          return neighbourhood.members.addTo(Sha256.truncated(sum), peer, neighbourhood.revision());
         });
   }
 
@@ -505,7 +534,7 @@ final class GossipAntiEntropy {
    * Returns the indexes of the scopes in a range that both nodes replicate, ordered by scope hash.
    */
   private List<PerScopeRecordIndex> sharedScopes(GossipNeighbour peer, HashBuckets.Range range) {
-    return sharedScopes(peer, range, peer::chargeWork);
+    return neighbourhood.members.addTo(sharedScopes(peer, range, peer::chargeWork), peer, range);
   }
 
   private List<PerScopeRecordIndex> sharedScopes(

@@ -91,6 +91,7 @@ final class GossipNeighbours {
    */
   private final Map<RecordSubjectId, GossipResponseRateLimiter> responseBudgets = new HashMap<>();
 
+  final CommunityMemberScopes members;
   private final TokenBucket total;
   private final TokenBucket totalExports;
   private Function<RecordSubjectId, RecordReadPermissions> acls = _ -> RecordReadPermissions.ALL;
@@ -112,6 +113,7 @@ final class GossipNeighbours {
     this.replicated = replicated;
     this.records = records;
     this.settings = settings;
+    this.members = new CommunityMemberScopes(records, replicated);
     this.total = settings.bucketPerTick(settings.totalBytes(), Instant.EPOCH);
     this.totalExports = settings.exportShare(settings.totalBytes(), Instant.EPOCH);
   }
@@ -339,7 +341,8 @@ final class GossipNeighbours {
 
   /** Returns whether the neighbour replicates the scope and its grant authorizes it to do so. */
   boolean mayReceive(GossipNeighbour neighbour, PerScopeRecordIndex index) {
-    return neighbour.covers(index.hash()) && acl(neighbour).covers(index.scope());
+    return (neighbour.covers(index.hash()) || members.covers(neighbour, index.scope()))
+        && acl(neighbour).covers(index.scope());
   }
 
   /**
@@ -457,6 +460,11 @@ final class GossipNeighbours {
                   .filter(index -> index != null && mayReceive(neighbour, index))
                   .mapToLong(PerScopeRecordIndex::size)
                   .sum();
+      // Counting the records of thousands of members would cost too much.
+      visibleRecords +=
+          members.sharedWith(neighbour).stream()
+              .mapToLong(each -> 4L * each.members().size())
+              .sum();
       var budget =
           responseBudgets.computeIfAbsent(neighbour.id(), _ -> new GossipResponseRateLimiter());
       budget.share(

@@ -3,6 +3,7 @@
 package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Payload.Community;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
@@ -247,6 +248,14 @@ public final class GossipStateMachine {
     return antiEntropy.awaitsPolicies(ticks);
   }
 
+  /**
+   * Sets the function that returns the Communities that this node has in common with a neighbour.
+   * Send {@link AclsChanged} whenever its results change.
+   */
+  public void setCommunities(Function<RecordSubjectId, List<Community>> common) {
+    neighbourhood.members.setCommunities(common);
+  }
+
   /** Polls a few neighbours, from the next tick until they reply. */
   public void pollSoon() {
     neighbourhood.pollSoon();
@@ -333,8 +342,10 @@ public final class GossipStateMachine {
   private void subscribe(ReplicationSubscriptions subscriptions, GossipEffects effects) {
     var before = replicated.digest();
     var hashes = replicated.hashes();
+    boolean sameMembers = replicated.subscriptions().unlisted().equals(subscriptions.unlisted());
     replicated.subscribe(subscriptions, effects.tick);
-    if (replicated.digest().equals(before)) {
+    boolean sameList = replicated.digest().equals(before);
+    if (sameList && sameMembers) {
       return;
     }
     neighbourhood.wake(ticks);
@@ -346,6 +357,9 @@ public final class GossipStateMachine {
     }
     effects.dropped.forEach(records::remove);
     records.forgetLosses(scope -> !replicated.covers(scope));
+    if (sameList) {
+      return;
+    }
     var changed = replicated.hashes().changedSince(hashes);
     neighbourhood
         .all()

@@ -48,6 +48,15 @@ public final class ReplicationScopeTracker {
     return hashes;
   }
 
+  /** Returns whether a replicated scope is covered only by {@link CommunityMemberScopes}. */
+  boolean isUnlisted(long scopeHash) {
+    return !subscriptions.unlisted().isEmpty() && !hashes.contains(scopeHash);
+  }
+
+  ReplicationSubscriptions subscriptions() {
+    return subscriptions;
+  }
+
   Bytes digest() {
     return all() ? ALL : hashes.digest();
   }

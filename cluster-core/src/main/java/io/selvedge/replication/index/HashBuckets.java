@@ -54,6 +54,10 @@ public final class HashBuckets {
     return bits;
   }
 
+  public static int bucketOf(long hash, int bits) {
+    return bits == 0 ? 0 : (int) (hash >>> (Long.SIZE - bits));
+  }
+
   /**
    * Returns the digest of each bucket, or 0 for an empty bucket. The items must be sorted by hash.
    */
@@ -63,7 +67,7 @@ public final class HashBuckets {
     var sum = Digests.sha256();
     int current = -1;
     for (var item : items) {
-      int bucket = bits == 0 ? 0 : (int) (hash.applyAsLong(item) >>> (Long.SIZE - bits));
+      int bucket = bucketOf(hash.applyAsLong(item), bits);
       if (bucket != current && current >= 0) {
         digests[current] = Sha256.truncated(sum).longAt(0);
       }

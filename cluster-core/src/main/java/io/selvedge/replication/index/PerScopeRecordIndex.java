@@ -9,11 +9,15 @@ import io.selvedge.replication.record.Sha256;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The sorted index entries of the records in one scope, with a cached digest. */
 public final class PerScopeRecordIndex {
+  public static final Comparator<PerScopeRecordIndex> BY_HASH =
+      (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
+
   /** The approximate number of entries that are passed to the hash function at once. */
   private static final int BATCH_SIZE = 64;
 

@@ -5,7 +5,6 @@ package io.selvedge.replication.index;
 import io.selvedge.model.ReplicationScope;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,9 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The indexes of all non-empty scopes, accessible by scope and by scope hash. */
 final class RecordIndexesByScope {
-  private static final Comparator<PerScopeRecordIndex> BY_HASH =
-      (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
-
   private final Map<ReplicationScope, PerScopeRecordIndex> byScope = new HashMap<>();
   private final List<PerScopeRecordIndex> byHash = new ArrayList<>();
 
@@ -73,7 +69,7 @@ final class RecordIndexesByScope {
 
   void remove(PerScopeRecordIndex empty) {
     byScope.remove(empty.scope());
-    byHash.remove(Collections.binarySearch(byHash, empty, BY_HASH));
+    byHash.remove(Collections.binarySearch(byHash, empty, PerScopeRecordIndex.BY_HASH));
   }
 
   @Override
@@ -88,7 +84,7 @@ final class RecordIndexesByScope {
 
   private void add(PerScopeRecordIndex index) {
     byScope.put(index.scope(), index);
-    int at = Collections.binarySearch(byHash, index, BY_HASH);
+    int at = Collections.binarySearch(byHash, index, PerScopeRecordIndex.BY_HASH);
     byHash.add(at < 0 ? -at - 1 : at, index);
   }
 }

@@ -27,7 +27,7 @@ public final class ReplicationScopeHashSet {
   }
 
   /** Returns the first eight bytes of the SHA-256 hash of the scope's name. */
-  static long hash(ReplicationScope scope) {
+  public static long hash(ReplicationScope scope) {
     var sum = Digests.sha256();
     sum.update(scope.toString().getBytes(StandardCharsets.UTF_8));
     return Sha256.truncated(sum).longAt(0);

@@ -133,6 +133,9 @@ public final class RecordReplicationStateMachine {
                 .flatMap(scope -> stored.decodedForView(scope).stream())
                 .toList(),
             self.root());
+    // An edge knows only its own Communities, and a cloud node replicates those of every edge.
+    gossip.setCommunities(
+        peer -> view.communitiesOf(view.scopeAcl(peer).all() ? self.subject() : peer));
   }
 
   /** Returns the node's current trusted view. */
@@ -319,7 +322,7 @@ public final class RecordReplicationStateMachine {
     policies
         .namespaces(records())
         .forEach(name -> scopes.add(new ReplicationScope.OfNamespace(name)));
-    return new ReplicationSubscriptions(fromView.all(), scopes);
+    return new ReplicationSubscriptions(fromView.all(), scopes, fromView.unlisted());
   }
 
   private RecordReadPermissions acl(RecordSubjectId node) {

@@ -28,6 +28,9 @@ public final class SignedRecord {
   private final Bytes hash;
   private final Bytes slotHash;
 
+  /** Caches a part of a Community, whose entity reads all parts several times for each change. */
+  private @Nullable DecodedRecord community;
+
   public SignedRecord(RecordHeader header, Bytes body, Bytes signature) {
     this.header = header;
     this.body = body;
@@ -111,9 +114,14 @@ public final class SignedRecord {
    * record is still stored and forwarded, but this node does not use it.
    */
   public Optional<DecodedRecord> decode() {
+    var decoded = community;
     try {
-      var payload = RecordCodec.payloadOf(header.type(), body);
-      return Optional.ofNullable(payload).map(decoded -> new DecodedRecord(header, decoded));
+      var payload = decoded == null ? RecordCodec.payloadOf(header.type(), body) : null;
+      if (payload != null) {
+        decoded = new DecodedRecord(header, payload);
+        community = payload instanceof Payload.Community ? decoded : null;
+      }
+      return Optional.ofNullable(decoded);
     } catch (MalformedRecordException malformed) {
       return Optional.empty();
     }

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.trust;
 
+import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ReplicationScope;
@@ -52,7 +53,7 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
       case ReplicationScope.OfNode(var other) ->
           other.equals(node)
               || own.backbone().contains(other)
-              || sharesSiteOrCommunity(own, other, view)
+              || sharesSiteOrCommunity(node, own, other, view)
               || isConnector(other, view)
               || isSeparateAuthority(other, view)
               || listedAuthorities(view).anyMatch(other::equals);
@@ -65,17 +66,12 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
    * Communities of its peers.
    */
   private static boolean sharesSiteOrCommunity(
-      NodeGrant own, RecordSubjectId other, TrustedFabricView view) {
+      RecordSubjectId node, NodeGrant own, RecordSubjectId other, TrustedFabricView view) {
     var grant = view.nodeGrant(other);
     return (grant != null
             && (grant.site().equals(own.site())
                 || !Collections.disjoint(grant.communities(), own.communities())))
-        || own.communities().stream().anyMatch(name -> lists(name, other, view));
-  }
-
-  private static boolean lists(String community, RecordSubjectId node, TrustedFabricView view) {
-    var record = view.communities().get(community);
-    return record != null && record.payload().members().contains(node);
+        || Community.anyLists(view.communitiesOf(node), other);
   }
 
   /**

@@ -380,6 +380,19 @@ public final class TrustedFabricView {
     return communities;
   }
 
+  /** Returns the known Communities that a node's grant lists, even if they omit the node. */
+  public List<Community> communitiesOf(RecordSubjectId node) {
+    var grant = nodeGrant(node);
+    var known = new ArrayList<Community>();
+    for (var name : grant == null ? Set.<String>of() : grant.communities()) {
+      var record = communities.get(name);
+      if (record != null) {
+        known.add(record.payload());
+      }
+    }
+    return known;
+  }
+
   /** Returns the node whose trusted grant has this fabric address, or null. */
   public @Nullable RecordSubjectId nodeAt(IpAddress fabricAddress) {
     return grants.nodeAt(fabricAddress);

@@ -45,6 +45,13 @@ import org.jspecify.annotations.Nullable;
  * contain the trusted records before and after a change. Each instance can be used only once.
  */
 final class PlanDiffCalculator {
+  /** A member of a large Community takes up to a second to plan, so only some are compared. */
+  private static final int MAX_LARGE_PLANS = 4;
+
+  private static final int LARGE_COMMUNITY = 1_000;
+
+  private int largePlans;
+  private boolean incomplete;
   private final TrustedFabricView before;
   private final TrustedFabricView after;
   private final Function<Set<NodeRole>, HostNetworkSettings> hostConfigs;
@@ -75,13 +82,19 @@ final class PlanDiffCalculator {
       grant.payload().podCidrs().forEach(cidr -> owners.put(cidr, grant.payload().name()));
     });
     all.forEach((node, grant) -> compare(node, grant.payload()));
+    var notes = new TreeSet<>(problems);
+    if (incomplete) {
+      notes.add(
+          "the changes on most members of Communities with more than %d members are not listed"
+              .formatted(LARGE_COMMUNITY));
+    }
     return new DryRunResult(
         nodes,
         List.copyOf(tunnels.values()),
         List.copyOf(pairs.values()),
         resources,
         unenrolled,
-        problems,
+        notes,
         policies);
   }
 
@@ -90,7 +103,17 @@ final class PlanDiffCalculator {
     if (change != null) {
       nodes.add(change);
     }
-    if (!isAffected(node)) {
+    if (grant.isEdge()
+        && Stream.of(before, after)
+            .flatMap(view -> view.communitiesOf(node).stream())
+            .anyMatch(each -> each.members().size() > LARGE_COMMUNITY)) {
+      // The pairs of a changed node are also those that change on its peers.
+      if (Objects.equals(before.nodeGrant(node), after.nodeGrant(node))
+          || ++largePlans > MAX_LARGE_PLANS) {
+        incomplete = incomplete || isAffected(node);
+        return;
+      }
+    } else if (!isAffected(node)) {
       return;
     }
     var plans = new IncrementalPlanner(node, hostConfigs.apply(grant.roles()));

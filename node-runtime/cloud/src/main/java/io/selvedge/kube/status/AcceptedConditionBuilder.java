@@ -57,7 +57,7 @@ record AcceptedConditionBuilder(IntentWithErrors desired) {
 
   /**
    * Returns the Ready condition. For the Fabric, it disregards warnings and other objects, which
-   * must not fail a release.
+   * must not fail a release. It also disregards the warnings of a Community.
    */
   StatusCondition ready(ObservedKubeObject object) {
     return object.kind() == IntentObjectKind.FABRIC
@@ -67,7 +67,11 @@ record AcceptedConditionBuilder(IntentWithErrors desired) {
                 !error.isWarning()
                     && List.of(object.location(), IntentWithErrors.AUTHORITY)
                         .contains(error.file()))
-        : of(object, error -> error.file().equals(object.location()));
+        : of(
+            object,
+            error ->
+                error.file().equals(object.location())
+                    && !(error.isWarning() && object.kind() == IntentObjectKind.COMMUNITY));
   }
 
   private StatusCondition of(ObservedKubeObject object, Predicate<ManifestError> relevant) {

@@ -127,7 +127,9 @@ record IntentWithErrors(
     var allOutcomes = new HashMap<>(outcomes);
     for (var problem : problems) {
       // A Node that has not joined is valid, and its Healthy condition reports the problem.
-      if (!problem.code().equals(NodeEntity.NOT_JOINED)) {
+      if (problem.code().equals(IntentToCommandsTranslator.NEAR_LIMIT)) {
+        all.add(error(problem).as(ManifestError.Category.WARNING));
+      } else if (!problem.code().equals(NodeEntity.NOT_JOINED)) {
         var error = error(problem);
         all.add(error);
         if (!problem.code().equals(IntentToCommandsTranslator.IGNORED_MEMBER)) {

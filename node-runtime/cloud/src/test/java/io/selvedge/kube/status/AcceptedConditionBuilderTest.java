@@ -4,6 +4,7 @@ package io.selvedge.kube.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.actors.authority.IntentToCommandsTranslator;
 import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.IntentSourceReadResult;
@@ -117,6 +118,20 @@ class AcceptedConditionBuilderTest {
                 Status.FALSE,
                 "PartlyAccepted",
                 "has no pod; label it\nThe rest of the object is in effect."));
+  }
+
+  @Test
+  void communityNearItsLimitShowsTheWarningAndStaysReady() {
+    var warning =
+        Problem.warning("is large", "split it").withCode(IntentToCommandsTranslator.NEAR_LIMIT);
+    var conditions =
+        new AcceptedConditionBuilder(
+            fabric.desired().withRejections(List.of(warning.withSubject(LINE))));
+    var line = fabric.object(LINE, null);
+
+    assertThat(conditions.of(line, Set.of()).message()).startsWith("is large; split it");
+    assertThat(conditions.of(line, Set.of()).reason()).isEqualTo("PartlyAccepted");
+    assertThat(conditions.ready(line).status()).isEqualTo(Status.TRUE);
   }
 
   @Test

@@ -8,7 +8,7 @@ import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.plan.NodeNetworkPlan;
 import org.jspecify.annotations.Nullable;
 
-/** Warns before the fabric outgrows a connector or another cloud node. */
+/** Warns before the fabric outgrows a cloud node, or its Communities outgrow an edge. */
 record CloudNodeCapacityCheck(NodeStatusRegistry status) implements PeriodicHostCheck {
   @Override
   public Object inputs(NodeNetworkPlan plan) {

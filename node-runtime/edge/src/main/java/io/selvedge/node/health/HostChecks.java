@@ -96,9 +96,7 @@ public final class HostChecks {
     var services = settings.services();
     var leases = settings.cniIpamDir().resolve(HostNetworkSettings.NETWORK);
     add("conntrack", new ConntrackCheck(services.enabled(), ConntrackUsage::read));
-    if (!deps.edge()) {
-      add("capacity", new CloudNodeCapacityCheck(status));
-    }
+    add("capacity", new CloudNodeCapacityCheck(status));
     add("cni-runtime", new CniRuntimeCheck(settings, services.runtimes()));
     // An administrator may accept the dependency on the cloud, but never an outdated copy.
     boolean accepted = settings.disabledChecks().contains("multus");

@@ -82,9 +82,7 @@ enum Metric {
       Type.GAUGE, "Size of the Java heap's live objects at the last full collection, in bytes"),
   HEAP_LIMIT_BYTES(Type.GAUGE, "Maximum size of the Java heap, in bytes"),
   CAPACITY_USED_RATIO(
-      Type.GAUGE,
-      "Share of a cloud node's capacity for nodes or tunnels that is in use",
-      "resource"),
+      Type.GAUGE, "Share of the node's capacity for nodes or tunnels that is in use", "resource"),
   POD_ADDRESSES(
       Type.GAUGE,
       "Number of used and free pod addresses, in the IP family that has the fewest free",

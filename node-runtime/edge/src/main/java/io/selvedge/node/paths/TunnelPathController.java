@@ -570,9 +570,9 @@ public final class TunnelPathController implements AutoCloseable {
         .addKeyValue("cause", cause)
         .addKeyValue("left", decision.abandoned())
         .log(
-            "updating path routes: add {}, remove {}",
-            added,
-            HostNetworkResource.keys(diff.remove()));
+            "updating path routes: add [{}], remove [{}]",
+            TextFormatting.abbreviate(added, 50),
+            TextFormatting.abbreviate(HostNetworkResource.keys(diff.remove()), 50));
     var driver = deps.routes();
     deps.ledger().add(driver.name(), diff.size(), cause, deps.clock().instant());
     routes = null;

@@ -25,7 +25,7 @@ public record HeapUsage(long live, long limit) {
                     .formatted(limit >> 20),
                 "give the container or host more memory")
             .withDetails(
-                "an edge uses at most 160 MiB, so reduce its Communities, Services or policies"
+                "an edge uses at most 320 MiB, so reduce its Communities, Services or policies"
                     + " instead")
         : null;
   }
