@@ -88,6 +88,10 @@ final class ConnectorEndpointStateMachine {
 
   private @Nullable ConnectorEndpoint current;
   private @Nullable ConnectorEndpoint trial;
+
+  /** The endpoints that have an IKE SA, which may pass traffic until its successor is in use. */
+  private List<ConnectorEndpoint> connected = List.of();
+
   private PathQuality quality = PathQuality.UNKNOWN;
   private boolean failing;
 
@@ -100,6 +104,7 @@ final class ConnectorEndpointStateMachine {
   private long activeSa;
   private long evidence;
   private long trialAt = NEVER;
+  private long trialPassedAt = NEVER;
   private boolean hasTrialConnected;
   private int trialReplies;
   private long burstUntil = NEVER;
@@ -180,6 +185,8 @@ final class ConnectorEndpointStateMachine {
             .flatMap(each -> each)
             .filter(each -> sa.map(IkeEndpoint::at).equals(Optional.of(tunnelOf(each))))
             .findFirst();
+    var remotes = tunnels.all().map(IkeEndpoint::at).toList();
+    connected = active().distinct().filter(each -> remotes.contains(tunnelOf(each))).toList();
     var endpoint = current;
     if (endpoint == null) {
       endpoint =
@@ -215,6 +222,7 @@ final class ConnectorEndpointStateMachine {
   private void setFailing(boolean fails, long now) {
     if (fails != failing || changedAt == NEVER) {
       failing = fails;
+      trial = fails ? trial : null;
       changedAt = now;
       attemptAt = NEVER;
       pausedUntil = NEVER;
@@ -307,12 +315,12 @@ final class ConnectorEndpointStateMachine {
         .count();
   }
 
-  private void fail(ConnectorEndpoint endpoint, boolean connected, long now) {
-    if (connected || responds(endpoint, now)) {
+  private void fail(ConnectorEndpoint endpoint, boolean established, long now) {
+    if (established || responds(endpoint, now)) {
       postpone(endpoint, now);
       failures.put(
           endpoint,
-          connected
+          established
               ? "the tunnel is established, but no packets pass"
               : "IKE responds, but the handshake fails");
     }
@@ -330,8 +338,14 @@ final class ConnectorEndpointStateMachine {
   private ConnectorEndpoint endTrial(ConnectorEndpoint endpoint, long now) {
     var tested = trial;
     // An endpoint that has begun to respond may be about to work again.
-    boolean passed = trialReplies >= TRIAL_REPLIES && attemptAt == NEVER;
-    if (tested == null || (!passed && now - trialAt < attemptTimeout())) {
+    boolean passed = tested != null && trialReplies >= TRIAL_REPLIES && attemptAt == NEVER;
+    if (passed && failing && trialPassedAt == NEVER) {
+      trialPassedAt = now;
+      burstUntil = now + BURST_MILLIS;
+    }
+    // When an outage ends, a trial can pass just before the tunnel itself recovers.
+    if (tested == null
+        || (passed ? now - trialPassedAt < NO_REPLY_MILLIS : now - trialAt < attemptTimeout())) {
       return endpoint;
     }
     trial = null;
@@ -368,6 +382,7 @@ final class ConnectorEndpointStateMachine {
     if (next.isPresent()) {
       trial = next.get();
       trialAt = now;
+      trialPassedAt = NEVER;
       hasTrialConnected = false;
       trialReplies = 0;
     }
@@ -488,7 +503,8 @@ final class ConnectorEndpointStateMachine {
 
   /** Returns the endpoints that are in use or probed. */
   Stream<ConnectorEndpoint> active() {
-    return Stream.concat(Stream.ofNullable(current), probed.stream());
+    return Stream.of(Stream.ofNullable(current), probed.stream(), connected.stream())
+        .flatMap(each -> each);
   }
 
   boolean isPaused(long now) {

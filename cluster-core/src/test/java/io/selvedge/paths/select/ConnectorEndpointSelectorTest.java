@@ -99,6 +99,18 @@ class ConnectorEndpointSelectorTest {
   }
 
   @Test
+  void staysOnTheFirstEndpointIfATrialPassesJustBeforeTheTunnelRecovers() {
+    for (int outage = 18; outage < 30; outage++) {
+      var edge = new ConnectorEndpointSelectorTest();
+      edge.run(60, ALL, ALL);
+      edge.run(outage, NONE, NONE);
+
+      assertThat(edge.run(5, each -> !each.equals(udp(500)), ALL, NONE)).containsExactly(udp(500));
+      assertThat(edge.run(30, ALL, ALL)).containsExactly(udp(500));
+    }
+  }
+
+  @Test
   void usesTcpWhileUdpIsBlockedAndReturnsWithoutLoss() {
     run(60, ALL, ALL);
     assertThat(run(15, STREAMS, ALL)).containsExactly(udp(500), stream(Transport.TCP));
@@ -283,7 +295,10 @@ class ConnectorEndpointSelectorTest {
   private boolean ping(boolean trial, Predicate<ConnectorEndpoint> passes) {
     for (var tunnel : tunnels.reversed()) {
       if (tunnel.established && tunnel.connection.isTrial() == trial) {
-        boolean answered = passes.test(tunnel.endpoint);
+        boolean answered =
+            passes.test(tunnel.endpoint)
+                && (!tunnel.endpoint.isForwarded()
+                    || logic.endpoints().forwards().containsValue(tunnel.endpoint));
         tunnel.packetsOut++;
         tunnel.packetsIn += answered ? 1 : 0;
         return answered;

@@ -31,7 +31,8 @@ record ForkedDemo(ForkedSelvedge forked, Path report) implements AutoCloseable {
     boolean exited = forked.process().waitFor(timeout);
     System.out.print(forked.readOutput());
     assertThat(exited).as("the demo has exited").isTrue();
-    assertThat(forked.process().exitValue()).isZero();
+    var failures = forked.readOutput().lines().filter(line -> line.contains("FAILED")).toList();
+    assertThat(forked.process().exitValue()).as("the exit code, after %s", failures).isZero();
     var text = Files.readString(report);
     assertThat(JsonSchemas.violations("report.schema.json", text)).isEmpty();
     assertThat(JSON.std.mapFrom(text)).containsEntry("ok", true);
