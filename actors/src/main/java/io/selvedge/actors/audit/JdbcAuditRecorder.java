@@ -98,13 +98,21 @@ public final class JdbcAuditRecorder {
   RecordedPosition last(EntityId entity) throws SQLException {
     var known = positions.get(entity);
     if (known == null) {
-      var last = first(entity, "sequence_number DESC");
+      // H2 uses the index of an order only if the query selects no other columns.
+      var sequence =
+          first(entity, "sequence_number", "sequence_number DESC", row -> row.getLong(1));
       known =
-          last.equals(RecordedPosition.NONE)
-              ? last
-              : new RecordedPosition(
-                  last.sequence(),
-                  first(entity, "happened DESC, hlc_count DESC, sequence_number DESC").happened());
+          sequence.isEmpty()
+              ? RecordedPosition.NONE
+              : first(
+                      entity,
+                      "happened, hlc_count",
+                      "happened DESC, hlc_count DESC, sequence_number DESC",
+                      row ->
+                          new RecordedPosition(
+                              sequence.getFirst(),
+                              new HybridTimestamp(row.getLong(1), row.getInt(2))))
+                  .getFirst();
       positions.put(entity, known);
     }
     return known;
@@ -114,16 +122,13 @@ public final class JdbcAuditRecorder {
    * Reads an entity's first history row in the given SQL sort order. The table has an index for
    * each order that callers pass.
    */
-  private RecordedPosition first(EntityId entity, String order) throws SQLException {
+  private <T> List<T> first(
+      EntityId entity, String columns, String order, JdbcStatements.RowMapper<T> mapper)
+      throws SQLException {
     var sql =
-        "SELECT sequence_number, happened, hlc_count FROM history WHERE kind = ? AND entity = ?"
-            + " ORDER BY kind, entity, %s LIMIT 1".formatted(order);
-    JdbcStatements.RowMapper<RecordedPosition> last =
-        row ->
-            new RecordedPosition(
-                row.getLong(1), new HybridTimestamp(row.getLong(2), row.getInt(3)));
-    var rows = JdbcStatements.query(connection, sql, last, entity.kind().name(), entity.id());
-    return rows.isEmpty() ? RecordedPosition.NONE : rows.getFirst();
+        "SELECT %s FROM history WHERE kind = ? AND entity = ? ORDER BY kind, entity, %s LIMIT 1"
+            .formatted(columns, order);
+    return JdbcStatements.query(connection, sql, mapper, entity.kind().name(), entity.id());
   }
 
   /**
