@@ -32,9 +32,32 @@ public record RecordType(int number) implements Comparable<RecordType> {
   public static final RecordType REMOTE_EDGE_TUNNELS = new RecordType(23);
   public static final RecordType EXPORTED_EDGE = new RecordType(24);
 
+  /** The highest {@link #priority} of an urgent record. */
+  public static final int URGENT = 3;
+
   /** Returns false for Services and policies, which change too often to be part of the view. */
   public boolean isInView() {
     return !isPolicy() && !equals(SERVICE_SPEC);
+  }
+
+  /**
+   * Returns the priority of the type's records in gossip; lower values are sent first. Up to {@link
+   * #URGENT}, the records decide who may communicate.
+   */
+  public int priority() {
+    return switch (number) {
+      case 6 -> 0; // Revocation
+      case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterSetMembership
+      case 2, 3, 8, 15, 16 -> 2; // NodeGrant, Community, Roster, and those of other clusters
+      case 19, 20, 21 -> URGENT; // PolicySnapshotIndex, PolicySnapshotBucket, NodePods
+      case 12, 13, 18, 22 -> 4; // ActiveConnectors, NatMapping, RemoteClusterRoutes, PodAddresses
+      case 4, 5, 10, 11, 23 -> 5; // the addresses and measurements of nodes
+      default -> 6;
+    };
+  }
+
+  public boolean isUrgent() {
+    return priority() <= URGENT;
   }
 
   /** Returns whether the type serves network policies. */

@@ -3,6 +3,8 @@
 package io.selvedge.model;
 
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -42,6 +44,9 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
      */
     public static final List<OfService> SHARDS =
         IntStream.range(0, 32).mapToObj(shard -> new OfService("#" + shard)).toList();
+
+    private static final Set<String> SHARD_NAMES =
+        SHARDS.stream().map(OfService::name).collect(Collectors.toSet());
 
     /**
      * Returns the number of the shard that stores all parts of the service with the given {@code
@@ -105,7 +110,7 @@ public sealed interface ReplicationScope extends Comparable<ReplicationScope> {
   }
 
   default boolean isServiceShard() {
-    return this instanceof OfService && OfService.SHARDS.contains(this);
+    return this instanceof OfService(var name) && OfService.SHARD_NAMES.contains(name);
   }
 
   /**

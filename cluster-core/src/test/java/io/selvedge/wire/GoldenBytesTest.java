@@ -12,6 +12,7 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.Report;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
@@ -25,7 +26,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -131,16 +131,25 @@ class GoldenBytesTest {
     assertThat(PolicyRecordCodec.decode(golden.toArray())).isEqualTo(content);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void datagramsMatchGoldenBytes(SignedEnvelope.Kind kind)
-      throws IOException, MalformedRecordException {
+  @Test
+  void reportDatagramMatchesGoldenBytes() throws IOException, MalformedRecordException {
     var body = Bytes.ofHex("0102");
-    var datagram = SignedEnvelope.sign(kind, SIGNER, body);
-    var golden = golden("Datagram-" + kind, datagram);
+    var datagram = SignedEnvelope.sign(SIGNER, body);
+    var golden = golden("Datagram-REPORTS", datagram);
 
     assertThat(datagram).isEqualTo(golden);
-    assertThat(SignedEnvelope.parse(kind, golden).open(new RecordVerifier())).isEqualTo(body);
+    assertThat(SignedEnvelope.parse(golden).open(new RecordVerifier())).isEqualTo(body);
+  }
+
+  @Test
+  void gossipDatagramMatchesGoldenBytes() throws IOException, MalformedRecordException {
+    var receiver = TestKeys.signer(42);
+    var message = new GossipMessage.RelayFallbackNotice();
+    var datagram = GossipDatagram.seal(SIGNER, receiver.key(), message);
+    var golden = golden("Datagram-GOSSIP", datagram);
+
+    assertThat(datagram).isEqualTo(golden);
+    assertThat(GossipDatagram.open(receiver, SIGNER.key(), golden)).isEqualTo(message);
   }
 
   @Test

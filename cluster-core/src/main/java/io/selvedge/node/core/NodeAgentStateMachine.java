@@ -63,6 +63,9 @@ public final class NodeAgentStateMachine {
    */
   public static final Duration REPUBLISH_INTERVAL = Duration.ofMinutes(1);
 
+  /** Unless a component has restarted, republishing waits one interval for this many records. */
+  private static final int RECORDS_PER_INTERVAL = 1_000;
+
   private static final int LARGE_FLEET = 256;
 
   private final BiFunction<TrustedFabricView, LocalConditions, NodeNetworkPlan> planner;
@@ -79,6 +82,7 @@ public final class NodeAgentStateMachine {
   private NodeAgentInputEvent.@Nullable PathsObserved lastPaths;
   private @Nullable IpAddress boundAddress;
   private boolean planningFailed;
+  private int intervalsUntilRepublish;
   private Set<IpAddress> unresponsive = Set.of();
   private Map<String, ConnectorChoice> connectors = Map.of();
   private @Nullable PeerUsage usage;
@@ -210,7 +214,10 @@ public final class NodeAgentStateMachine {
       case NodeAgentInputEvent.HealthChanged(var peer, var change) ->
           report(reporter.onHealthChanged(peer, change));
       case NodeAgentInputEvent.RepublishDue _ -> republish();
-      case NodeAgentInputEvent.ComponentStarted _ -> resendState();
+      case NodeAgentInputEvent.ComponentStarted _ -> {
+        intervalsUntilRepublish = 0;
+        resendState();
+      }
     }
     var result = List.copyOf(effects);
     effects.clear();
@@ -409,7 +416,8 @@ public final class NodeAgentStateMachine {
   }
 
   private void republish() {
-    if (!published.isEmpty()) {
+    if (--intervalsUntilRepublish <= 0 && !published.isEmpty()) {
+      intervalsUntilRepublish = 1 + published.size() / RECORDS_PER_INTERVAL;
       effects.add(new NodeAgentEffect.PublishAuthorityRecords(published.values()));
     }
   }

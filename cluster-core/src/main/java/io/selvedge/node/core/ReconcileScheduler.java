@@ -12,9 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides when to reconcile the host, and with which plan. Only one pass runs at a time, and the
  * next pass uses the latest plan, skipping intermediate ones. Failed passes are retried with
- * exponential backoff, and an applied plan is checked for drift at a fixed interval.
+ * exponential backoff, and an applied plan is checked for drift periodically.
  */
 final class ReconcileScheduler {
+  /** A drift check examines every peer, so its interval grows with their number. */
+  private static final int PEERS_PER_INTERVAL = 1_000;
+
   private final Duration interval;
   private final Consumer<NodeAgentEffect> effects;
   private Backoff backoff;
@@ -83,7 +86,7 @@ final class ReconcileScheduler {
     applied = plan;
     fullyApplied = plan;
     backoff = backoff.reset();
-    finishPass(interval);
+    finishPass(interval.multipliedBy(1 + plan.peers().size() / PEERS_PER_INTERVAL));
     return changed;
   }
 

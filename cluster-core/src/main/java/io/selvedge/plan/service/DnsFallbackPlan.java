@@ -128,11 +128,7 @@ public record DnsFallbackPlan(
 
   /** Returns the peers of a node that are not edges. */
   public static Stream<RecordSubjectId> cloudPeers(TrustedFabricView view, NodeNetworkPlan plan) {
-    return plan.peers().keySet().stream()
-        .filter(node -> {
-          var grant = view.nodeGrant(node);
-          return grant != null && !grant.isEdge();
-        });
+    return view.cloudGrants().keySet().stream().filter(plan.peers()::containsKey);
   }
 
   /**

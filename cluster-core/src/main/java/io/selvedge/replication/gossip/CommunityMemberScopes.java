@@ -31,8 +31,7 @@ import java.util.function.Function;
  * digest of a Community's members are computed once for all neighbours.
  */
 final class CommunityMemberScopes {
-  private static final long MEMBERS =
-      ReplicationScopeHashSet.hash(ReplicationSubscriptions.MEMBERS);
+  static final long MEMBERS = ReplicationScopeHashSet.hash(ReplicationSubscriptions.MEMBERS);
 
   /** A member's scope costs less than a listed one, because it needs no check of permissions. */
   private static final int SCOPES_PER_WORK_UNIT = 8;

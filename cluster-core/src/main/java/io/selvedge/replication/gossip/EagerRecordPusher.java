@@ -71,9 +71,16 @@ final class EagerRecordPusher {
     boolean once =
         (!record.type().isInView() || replicated.isUnlisted(index.hash()))
             && (replicated.all() || (from != null && neighbourhood.hasCloud()));
-    effects
-        .targets(index.scope(), urgent, once, () -> targets(index, urgent, once, from, effects))
-        .forEach(target -> neighbourhood.offer(target, index, entry));
+    var targets =
+        effects.targets(
+            index.scope(), urgent, once, () -> targets(index, urgent, once, from, effects));
+    // Pods change as often as endpoints, which is too often for an urgent push to every edge.
+    boolean routine =
+        once
+            && record.scope() instanceof ReplicationScope.OfNode
+            && record.type().isPolicy()
+            && targets.size() > GossipTargetSelector.MAX_BROADCAST;
+    targets.forEach(target -> neighbourhood.offer(target, index, entry, routine));
     if (urgent && replicated.all()) {
       recent.addLast(new Revocation(index.scope(), entry, effects.now));
       if (recent.size() > MAX_RECENT) {
@@ -88,7 +95,7 @@ final class EagerRecordPusher {
     for (var each : recent) {
       var index = records.index(each.scope());
       if (index != null) {
-        neighbourhood.offer(added, index, each.entry());
+        neighbourhood.offer(added, index, each.entry(), false);
       }
     }
   }
@@ -100,12 +107,16 @@ final class EagerRecordPusher {
       @Nullable GossipNeighbour from,
       GossipEffects effects) {
     var subscribers =
-        neighbourhood.all().stream()
+        neighbourhood
+            .candidates(index)
+            .filter(each -> each != from)
+            // A cloud node checks the permissions of its thousands of edges only when it sends.
             .filter(each ->
-                each != from
-                    && (urgent
-                        ? neighbourhood.mayPush(each, index)
-                        : neighbourhood.mayReceive(each, index)))
+                urgent
+                    ? neighbourhood.mayPush(each, index)
+                    : replicated.all()
+                        ? neighbourhood.replicates(each, index)
+                        : neighbourhood.mayReceive(each, index))
             .filter(each ->
                 !once
                     || !each.hasCloud()
@@ -113,11 +124,12 @@ final class EagerRecordPusher {
             .filter(each -> urgent || !neighbourhood.isEcho(from, each, effects.now))
             .toList();
     var chosen =
-        GossipTargetSelector.of(settings, urgent, replicated.all(), neighbourhood.site())
-            .choose(subscribers, from, effects.random);
+        replicated.all()
+            ? subscribers
+            : new GossipTargetSelector(settings.fanOut() * (urgent ? 2 : 1), neighbourhood.site())
+                .choose(subscribers, from, effects.random);
     if (from == null || replicated.all()) {
-      // Subscribers that were not chosen may be idle, and would poll only much later.
-      neighbourhood.scheduleConfirmation(replicated.all() ? subscribers : chosen);
+      neighbourhood.scheduleConfirmation(chosen);
     }
     return chosen;
   }

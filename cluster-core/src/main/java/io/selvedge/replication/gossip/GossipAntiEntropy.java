@@ -14,15 +14,20 @@ import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.ListedRecord;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,8 +57,11 @@ final class GossipAntiEntropy {
    */
   private static final int MAX_UNREQUESTED = 512;
 
-  /** The CPU cost of signing a datagram, in units of one index entry examined. */
-  private static final int SIGNATURE_COST = 100;
+  /** The CPU cost of sending a datagram, in units of one index entry examined. */
+  private static final int DATAGRAM_COST = 100;
+
+  /** The time for which an edge may lack a Service that another cloud node is sending to it. */
+  private static final int SERVICE_LAG_TICKS = 10;
 
   /** The maximum number of exchanges per tick on a node that does not replicate all scopes. */
   private static final int EXCHANGES_MAX = 3;
@@ -69,6 +77,11 @@ final class GossipAntiEntropy {
   private final GossipNeighbours neighbourhood;
   private final RejectedRecords rejected;
   private final Set<GossipNeighbour> policySenders = new HashSet<>();
+
+  /** On a cloud node, recent digests of all Service shards, and the tick when each was replaced. */
+  private final Map<Bytes, Long> earlierServices = new HashMap<>();
+
+  private Bytes services = digestOf(List.of());
   private long policiesDue;
   private long exchangesTick = -1;
   private int exchanges;
@@ -111,6 +124,28 @@ final class GossipAntiEntropy {
   boolean awaitsPolicies(long tick) {
     policySenders.removeIf(_ -> tick >= policiesDue);
     return !policySenders.isEmpty();
+  }
+
+  void onServicesChanged(long tick) {
+    if (replicated.all()) {
+      earlierServices.values().removeIf(replaced -> tick - replaced > SERVICE_LAG_TICKS);
+      earlierServices.put(services, tick);
+      services =
+          digestOf(
+              ReplicationScope.OfService.SHARDS.stream()
+                  .flatMap(shard -> Stream.ofNullable(records.index(shard)))
+                  .sorted((a, b) -> Long.compareUnsigned(a.hash(), b.hash()))
+                  .toList());
+    }
+  }
+
+  /**
+   * Returns whether an edge lacks only the latest Services, which it gets from another cloud node.
+   * Otherwise, most comparisons in a busy fabric would end in a search for these records.
+   */
+  private boolean lagsOnlyInServices(GossipNeighbour edge, Bytes digest, long tick) {
+    var replaced = earlierServices.get(xor(xor(digest, digest(edge)), services));
+    return edge.hasCloud() && replaced != null && tick - replaced <= SERVICE_LAG_TICKS;
   }
 
   void markUnconfirmed() {
@@ -160,9 +195,16 @@ final class GossipAntiEntropy {
       if (from.tryReply(effects.tick)) {
         sendSummary(from, effects);
       }
+    } else if (knowsUs && neighbourhood.sendBatchEarly(from, effects)) {
+      // Without an answer, the edge would poll in every tick until its batch is due.
+      if (from.pushQueue().isEmpty() && from.tryReply(effects.tick)) {
+        sendSummary(from, effects);
+      }
     } else if (knowsUs) {
       boolean affordable = from.hasBudgetFor(AntiEntropyPhase.SCOPES, effects.now);
-      boolean equal = summary.digest().equals(digest(from));
+      boolean equal =
+          summary.digest().equals(digest(from))
+              || lagsOnlyInServices(from, summary.digest(), effects.tick);
       recordComparison(from, equal);
       if (equal) {
         neighbourhood.send(
@@ -193,7 +235,7 @@ final class GossipAntiEntropy {
     from.chargeWork(from.announced().size());
     if (interests.all() && !neighbourhood.acl(from).all()) {
       effects.reject(from.id(), GossipRejectionReason.NOT_GRANTED, "subscription to all scopes");
-    } else if (!from.announce(interests)) {
+    } else if (!neighbourhood.announce(from, interests)) {
       effects.reject(from.id(), GossipRejectionReason.FULL, "the sender announced too many scopes");
     } else if (!from.scopesDigest().equals(before)
         && from.scopesDigest().equals(interests.whole())
@@ -402,7 +444,7 @@ final class GossipAntiEntropy {
 
   private void reply(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
     if (to.hasResponseBudget(effects.now) && neighbourhood.send(to, message, effects)) {
-      to.chargeWork(SIGNATURE_COST);
+      to.chargeWork(DATAGRAM_COST);
       to.chargeResponse(0);
     }
   }
@@ -513,48 +555,52 @@ final class GossipAntiEntropy {
         .toArray();
   }
 
-  /** Returns the digest of the stored records in all scopes that both nodes replicate. */
+  /**
+   * Returns the digest of the stored records in all scopes that both nodes replicate: the XOR of
+   * the digests of the Service shards and of the other scopes.
+   */
   private Bytes digest(GossipNeighbour peer) {
     return digest(peer, peer::chargeWork);
   }
 
   private Bytes digest(GossipNeighbour peer, IntConsumer charge) {
+    var shared = neighbourhood.sharedScopes(peer);
     return peer.digest(
-        neighbourhood.revision(),
-        replicated.digest(),
+        records.revision(),
         () -> {
-          var sum = Digests.sha256();
-          sharedScopes(peer, HashBuckets.Range.ALL, charge)
-              .forEach(index -> sum.update(digestInput(index)));
-          return neighbourhood.members.addTo(Sha256.truncated(sum), peer, neighbourhood.revision());
+          charge.accept(shared.size());
+          var parts =
+              shared.stream()
+                  .collect(Collectors.partitioningBy(each -> each.scope().isServiceShard()));
+          var others = digestOf(parts.getOrDefault(false, List.of()));
+          return xor(
+              digestOf(parts.getOrDefault(true, List.of())),
+              neighbourhood.members.addTo(others, peer, neighbourhood.revision()));
         });
+  }
+
+  private static Bytes digestOf(List<PerScopeRecordIndex> indexes) {
+    var input = ByteBuffer.allocate(indexes.size() * (Long.BYTES + GossipMessage.HASH_SIZE));
+    indexes.forEach(index -> index.digest().writeTo(input.putLong(index.hash())));
+    var sum = Digests.sha256();
+    sum.update(input.flip());
+    return Sha256.truncated(sum);
+  }
+
+  private static Bytes xor(Bytes a, Bytes b) {
+    return Bytes.ofLongs(a.longAt(0) ^ b.longAt(0), a.longAt(Long.BYTES) ^ b.longAt(Long.BYTES));
   }
 
   /**
    * Returns the indexes of the scopes in a range that both nodes replicate, ordered by scope hash.
    */
   private List<PerScopeRecordIndex> sharedScopes(GossipNeighbour peer, HashBuckets.Range range) {
-    return neighbourhood.members.addTo(sharedScopes(peer, range, peer::chargeWork), peer, range);
-  }
-
-  private List<PerScopeRecordIndex> sharedScopes(
-      GossipNeighbour peer, HashBuckets.Range range, IntConsumer charge) {
-    var acl = neighbourhood.acl(peer);
-    if (replicated.all() && peer.replicatesAll() && acl.all()) {
-      var sharedScopes = records.indexes(range);
-      charge.accept(sharedScopes.size());
-      return sharedScopes;
-    }
-    var hashes = (replicated.all() ? peer.announced() : replicated.hashes()).range(range);
-    charge.accept(hashes.length);
-    var sharedScopes = new ArrayList<PerScopeRecordIndex>();
-    for (long hash : hashes) {
-      var index = peer.covers(hash) ? records.index(hash) : null;
-      if (index != null && acl.covers(index.scope())) {
-        sharedScopes.add(index);
-      }
-    }
-    return sharedScopes;
+    var shared =
+        range.equals(HashBuckets.Range.ALL)
+            ? neighbourhood.sharedScopes(peer)
+            : neighbourhood.sharedScopes(peer, range);
+    peer.chargeWork(shared.size());
+    return neighbourhood.members.addTo(shared, peer, range);
   }
 
   private void recordComparison(GossipNeighbour peer, boolean equal) {

@@ -133,7 +133,7 @@ public final class GossipMessageSplitter {
 
   /** Returns the number of bytes available for records in one push message. */
   static int pushCapacity() {
-    return TARGET_SIZE - SignedDatagram.OVERHEAD - FRAME_BYTES;
+    return TARGET_SIZE - GossipDatagram.OVERHEAD - FRAME_BYTES;
   }
 
   static int space(SignedRecord record) {
@@ -163,7 +163,7 @@ public final class GossipMessageSplitter {
    * group, which may be empty.
    */
   private static <T> List<List<T>> groups(List<T> items, ToIntFunction<T> size, int fixed) {
-    int space = TARGET_SIZE - SignedDatagram.OVERHEAD - FRAME_BYTES - fixed;
+    int space = TARGET_SIZE - GossipDatagram.OVERHEAD - FRAME_BYTES - fixed;
     var groups = new ArrayList<List<T>>();
     var group = new ArrayList<T>();
     int used = 0;

@@ -9,9 +9,11 @@ import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
 import io.selvedge.replication.gossip.GossipStateMachine.NeighbourInfo;
+import io.selvedge.replication.index.PerScopeRecordIndex;
 import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
+import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -59,23 +61,18 @@ final class GossipNeighbour {
   private long nextPollTick;
   private int pollsWithoutAgreement;
   private long nextCloudPollTick;
-  private CachedDigest cachedDigest = CachedDigest.NOTHING;
+  private SharedScopes shared = new SharedScopes(-1, Bytes.EMPTY, Bytes.EMPTY, List.of());
+  private Bytes digest = Bytes.EMPTY;
+  private long digestRevision = -1;
   private long lastReplyTick = -1;
   private long lastAnnounceTick = -1;
   private long openSummaryTick = -1;
   private @Nullable GossipResponseRateLimiter responseBudget;
-  private long lastResizeTick = -1;
+  private boolean hasAgreed;
 
-  /** A cached digest together with the inputs from which it was computed. */
-  private record CachedDigest(long revision, Bytes localScopes, Bytes scopesDigest, Bytes digest) {
-    static final CachedDigest NOTHING = new CachedDigest(-1, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
-
-    boolean matches(long revisionNow, Bytes localScopesNow, Bytes scopesDigestNow) {
-      return revision == revisionNow
-          && localScopes.equals(localScopesNow)
-          && scopesDigest.equals(scopesDigestNow);
-    }
-  }
+  /** The shared scopes, and the inputs from which they were computed. */
+  private record SharedScopes(
+      long revision, Bytes localScopes, Bytes scopesDigest, List<PerScopeRecordIndex> indexes) {}
 
   /**
    * Creates the state for a newly reachable neighbour.
@@ -149,14 +146,39 @@ final class GossipNeighbour {
   }
 
   /**
-   * Returns the digest of the stored records in the scopes that both nodes replicate. The digest is
-   * cached until the records or either node's scopes change.
+   * Returns the indexes of the scopes that both nodes replicate, cached until the revision or
+   * either node's scopes change.
    */
-  Bytes digest(long revision, Bytes localScopes, Supplier<Bytes> compute) {
-    if (!cachedDigest.matches(revision, localScopes, scopesDigest())) {
-      cachedDigest = new CachedDigest(revision, localScopes, scopesDigest(), compute.get());
+  List<PerScopeRecordIndex> sharedScopes(
+      long revision, Bytes localScopes, Supplier<List<PerScopeRecordIndex>> compute) {
+    if (shared.revision() != revision
+        || !shared.localScopes().equals(localScopes)
+        || !shared.scopesDigest().equals(scopesDigest())) {
+      shared = new SharedScopes(revision, localScopes, scopesDigest(), compute.get());
+      digestRevision = -1;
     }
-    return cachedDigest.digest();
+    return shared.indexes();
+  }
+
+  /**
+   * Returns the digest of the last {@link #sharedScopes}, cached until they or the records change.
+   */
+  Bytes digest(long revision, Supplier<Bytes> compute) {
+    if (digestRevision != revision) {
+      digest = compute.get();
+      digestRevision = revision;
+    }
+    return digest;
+  }
+
+  /** Returns whether a comparison has found equal records since the neighbour became reachable. */
+  boolean hasAgreed() {
+    return hasAgreed;
+  }
+
+  void markAgreed() {
+    hasAgreed = true;
+    resetCloudBackoff();
   }
 
   /** Applies the neighbour's announcement of its scopes. Returns false if there are too many. */
@@ -171,7 +193,6 @@ final class GossipNeighbour {
       return false;
     }
     hasAnnounced = true;
-    lastResizeTick = -1;
     all = interests.all();
     announced = all ? ReplicationScopeHashSet.NONE : after;
     return true;
@@ -269,16 +290,6 @@ final class GossipNeighbour {
 
   GossipPushQueue pushQueue() {
     return pushQueue;
-  }
-
-  /**
-   * Returns whether the response budget should be recalculated: once per tick, and after the
-   * neighbour announces new scopes.
-   */
-  boolean tryResizeBudget(long tick) {
-    boolean due = lastResizeTick != tick;
-    lastResizeTick = tick;
-    return due;
   }
 
   /** Sets the budget that responses to this neighbour are charged to; null for no limit. */

@@ -6,6 +6,7 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.ReplicationScope;
+import io.selvedge.model.ServiceSpec;
 import io.selvedge.ratelimit.DualTokenBucketThrottle;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.TokenBucket;
@@ -14,6 +15,7 @@ import io.selvedge.replication.index.HashBuckets;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.PerScopeRecordIndex;
 import io.selvedge.replication.index.RecordIndexEntriesForKey;
+import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.RecordReadPermissions;
 import io.selvedge.wire.GossipCodec;
@@ -21,7 +23,6 @@ import io.selvedge.wire.GossipMessage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -34,6 +35,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,10 +54,31 @@ final class GossipNeighbours {
   private static final int MAX_UNCONFIRMED_POLLS_CLOUD = 128;
 
   /**
-   * The least that a datagram costs of the total send budget, in bytes. It has to be signed and
-   * encrypted however small it is, so a busy connector does better to batch its records.
+   * The least that a datagram costs of the total send budget, in bytes. It has to be encrypted and
+   * routed however small it is, so a busy connector does better to batch its records.
    */
   private static final int MIN_DATAGRAM_COST = 2_048;
+
+  /** The number of neighbours for which the total send budget grows by its configured size. */
+  private static final int NEIGHBOURS_PER_BUDGET = 512;
+
+  /** The most ticks for which routine records wait for others with the same recipient. */
+  private static final int MAX_BATCH_TICKS = 4;
+
+  /** The number of queued records that are worth sending at once. */
+  private static final int FULL_BATCH = 16;
+
+  /** The least urgent priority in each pass over the neighbours that have queued records. */
+  private static final List<Integer> PASSES =
+      List.of(
+          GossipPushQueue.MOST_URGENT,
+          RecordType.URGENT,
+          GossipPushQueue.BATCHED - 1,
+          GossipPushQueue.LEAST_URGENT,
+          GossipPushQueue.EXPORTS);
+
+  /** The key of the neighbours that replicate scopes without announcing each. */
+  private static final long UNLISTED = CommunityMemberScopes.MEMBERS;
 
   private static final int RANDOM_POLL_TICKS = 2;
 
@@ -79,6 +102,11 @@ final class GossipNeighbours {
   private final ReplicationScopeTracker replicated;
   private final TreeMap<RecordSubjectId, GossipNeighbour> byId = new TreeMap<>();
   private final List<GossipNeighbour> all = new ArrayList<>();
+  private List<GossipNeighbour> cloudNodes = List.of();
+
+  /** The neighbours by the hashes of their announced scopes, or by {@link #UNLISTED}. */
+  private final Map<Long, List<GossipNeighbour>> subscribers = new HashMap<>();
+
   private final LinkedHashSet<GossipNeighbour> waiting = new LinkedHashSet<>();
   private final LinkedHashSet<GossipNeighbour> stalled = new LinkedHashSet<>();
   private final LinkedHashSet<GossipNeighbour> differing = new LinkedHashSet<>();
@@ -153,7 +181,12 @@ final class GossipNeighbours {
     site = changed.site();
     rateClass = changed.rateClass();
     lastChangeTick = effects.tick;
-    byId.keySet().retainAll(live.keySet());
+    for (var each : all) {
+      if (!live.containsKey(each.id())) {
+        byId.remove(each.id());
+        reindex(each, indexKeys(each), ReplicationScopeHashSet.NONE);
+      }
+    }
     responseBudgets
         .entrySet()
         .removeIf(each -> !live.containsKey(each.getKey()) && each.getValue().isFull(effects.now));
@@ -171,9 +204,53 @@ final class GossipNeighbours {
     });
     all.clear();
     all.addAll(byId.values());
+    cloudNodes = all.stream().filter(each -> each.info().isConnectorOrAuthority()).toList();
     List.of(waiting, stalled, differing, unconfirmed)
         .forEach(some -> some.removeIf(each -> byId.get(each.id()) != each));
     return added;
+  }
+
+  /** Applies a neighbour's announcement of its scopes. Returns false if there are too many. */
+  boolean announce(GossipNeighbour from, GossipMessage.ReplicatedScopeList interests) {
+    var before = indexKeys(from);
+    boolean accepted = from.announce(interests);
+    reindex(from, before, indexKeys(from));
+    return accepted;
+  }
+
+  private static ReplicationScopeHashSet indexKeys(GossipNeighbour of) {
+    return of.replicatesAll()
+        ? ReplicationScopeHashSet.read(Bytes.ofLongs(UNLISTED))
+        : of.announced();
+  }
+
+  private void reindex(
+      GossipNeighbour of, ReplicationScopeHashSet before, ReplicationScopeHashSet after) {
+    for (long hash : before.range(HashBuckets.Range.ALL)) {
+      if (!after.contains(hash)) {
+        subscribers.computeIfPresent(
+            hash, (_, some) -> some.remove(of) && some.isEmpty() ? null : some);
+      }
+    }
+    for (long hash : after.range(HashBuckets.Range.ALL)) {
+      if (!before.contains(hash)) {
+        subscribers.computeIfAbsent(hash, _ -> new ArrayList<>(1)).add(of);
+      }
+    }
+  }
+
+  /**
+   * Returns a superset of the neighbours to which a scope's records may be pushed. A cloud node
+   * thus need not examine thousands of neighbours for each record.
+   */
+  Stream<GossipNeighbour> candidates(PerScopeRecordIndex index) {
+    if (!replicated.all() || index.scope() instanceof ReplicationScope.Fabric) {
+      return all.stream();
+    }
+    return Stream.concat(
+        subscribers.getOrDefault(index.hash(), List.of()).stream(),
+        subscribers.getOrDefault(UNLISTED, List.of()).stream()
+            .filter(each -> !each.announced().contains(index.hash())));
   }
 
   /**
@@ -197,7 +274,10 @@ final class GossipNeighbours {
   Collection<GossipNeighbour> selectPollTargets(int max, GossipEffects effects) {
     var selected = new LinkedHashSet<GossipNeighbour>();
     selectFirst(
-        differing, replicated.all() ? MAX_UNCONFIRMED_POLLS : (max + 1) / 2, selected, effects);
+        differing,
+        replicated.all() ? MAX_UNCONFIRMED_POLLS_CLOUD : (max + 1) / 2,
+        selected,
+        effects);
     selectFirst(
         unconfirmed,
         replicated.all() ? MAX_UNCONFIRMED_POLLS_CLOUD : MAX_UNCONFIRMED_POLLS,
@@ -205,7 +285,7 @@ final class GossipNeighbours {
         effects);
     updateHasCloud(effects.now);
     // A cloud node confirms what it pushes, so neither it nor its edges need random polls.
-    if ((revision() != lastRevision && !hasCloud() && !replicated.all()) || differs()) {
+    if (!hasCloud() && ((revision() != lastRevision && !replicated.all()) || differs())) {
       lastChangeTick = effects.tick;
     }
     lastRevision = revision();
@@ -224,11 +304,9 @@ final class GossipNeighbours {
                 : effects.tick - lastChangeTick < IDLE_AFTER_TICKS
                     ? ACTIVE_CLOUD_POLL_INTERVAL
                     : CLOUD_POLL_INTERVAL);
-    for (var each : all) {
+    for (var each : cloudNodes) {
       var seen = each.lastSeen();
-      if (each.info().isConnectorOrAuthority()
-          && each.mayPoll(effects.tick)
-          && (seen == null || !seen.isAfter(since))) {
+      if (each.mayPoll(effects.tick) && (seen == null || !seen.isAfter(since))) {
         selected.add(each);
       }
     }
@@ -250,8 +328,7 @@ final class GossipNeighbours {
     var responding =
         replicated.all() || rateClass != GossipRateLimitTier.EDGE
             ? List.<GossipNeighbour>of()
-            : all.stream()
-                .filter(this::isCloudOfEdge)
+            : cloudNodes.stream()
                 .filter(each -> Objects.requireNonNullElse(each.lastSeen(), since).isAfter(since))
                 .toList();
     var before = source;
@@ -321,7 +398,23 @@ final class GossipNeighbours {
    * comparison would find just these records.
    */
   boolean awaitsTurn(GossipNeighbour neighbour) {
-    return backlogged && !neighbour.pushQueue().isEmpty();
+    return (backlogged || batchTicks(neighbour) > 1) && !neighbour.pushQueue().isEmpty();
+  }
+
+  /** Sends the records that wait only for their batch, and returns whether there were any. */
+  boolean sendBatchEarly(GossipNeighbour to, GossipEffects effects) {
+    boolean waits = batchTicks(to) > 1 && !to.pushQueue().isEmpty() && hasRoutineBudget(effects);
+    if (waits) {
+      push(to, GossipPushQueue.LEAST_URGENT, effects);
+    }
+    return waits;
+  }
+
+  /** Returns the ticks between two batches of routine records, which is 1 in a small fabric. */
+  private int batchTicks(GossipNeighbour to) {
+    return replicated.all() && !to.replicatesAll()
+        ? Math.min(MAX_BATCH_TICKS, 1 + all.size() / GossipTargetSelector.MAX_BROADCAST)
+        : 1;
   }
 
   /** Sets the function that returns the scopes that each node is authorized to read. */
@@ -341,8 +434,11 @@ final class GossipNeighbours {
 
   /** Returns whether the neighbour replicates the scope and its grant authorizes it to do so. */
   boolean mayReceive(GossipNeighbour neighbour, PerScopeRecordIndex index) {
-    return (neighbour.covers(index.hash()) || members.covers(neighbour, index.scope()))
-        && acl(neighbour).covers(index.scope());
+    return replicates(neighbour, index) && acl(neighbour).covers(index.scope());
+  }
+
+  boolean replicates(GossipNeighbour neighbour, PerScopeRecordIndex index) {
+    return neighbour.covers(index.hash()) || members.covers(neighbour, index.scope());
   }
 
   /**
@@ -368,7 +464,7 @@ final class GossipNeighbours {
   /** Records whether a comparison found the neighbour's records equal to the local records. */
   void recordComparison(GossipNeighbour with, boolean equal) {
     if (equal) {
-      with.resetCloudBackoff();
+      with.markAgreed();
       unconfirmed.remove(with);
       differing.remove(with);
     } else {
@@ -391,7 +487,7 @@ final class GossipNeighbours {
   /** Ends the idle state, so that cloud nodes and random neighbours are polled soon. */
   void wake(long tick) {
     lastChangeTick = tick;
-    scheduleConfirmation(all.stream().filter(this::isCloudOfEdge).toList());
+    scheduleConfirmation(replicated.all() ? List.of() : cloudNodes);
   }
 
   /** Returns whether the only remaining work is to poll random neighbours. */
@@ -408,16 +504,26 @@ final class GossipNeighbours {
   }
 
   /**
-   * Queues a record for a neighbour that is authorized to receive the record's scope. Returns false
-   * if the queue is full.
+   * Queues a record, which is sent only if the neighbour may then read its scope. Returns false if
+   * the queue is full.
    */
-  boolean offer(GossipNeighbour to, PerScopeRecordIndex index, RecordIndexEntriesForKey entry) {
-    var urgency = GossipPushQueue.urgency(index.scope(), new RecordType(entry.highest().type()));
+  boolean offer(
+      GossipNeighbour to,
+      PerScopeRecordIndex index,
+      RecordIndexEntriesForKey entry,
+      boolean routine) {
+    var urgency =
+        GossipPushQueue.urgency(index.scope(), new RecordType(entry.highest().type()), routine);
     boolean room = to.pushQueue().offer(index.scope(), entry.slotHash(), urgency);
     if (!room) {
       differing.add(to);
     }
-    if (!stalled.contains(to)) {
+    if (urgency <= RecordType.URGENT && unconfirmed.contains(to)) {
+      unconfirmed.addFirst(to);
+    }
+    if (urgency < GossipPushQueue.BATCHED
+        || to.pushQueue().size() == FULL_BATCH
+        || !stalled.contains(to)) {
       waiting.add(to);
     }
     return room;
@@ -435,12 +541,25 @@ final class GossipNeighbours {
     if (!to.hasResponseBudget(effects.now)) {
       return false;
     }
+    // A pod that has moved is in two scopes, which are requested separately. Its removal waits for
+    // the next tick, so that the edge is not left without an endpoint in between.
+    if (replicated.all() && !to.replicatesAll() && removesEndpoints(index, entry)) {
+      stalled.add(to);
+    }
     int sizeBefore = to.pushQueue().size();
-    boolean room = offer(to, index, entry);
+    boolean room = offer(to, index, entry, replicated.all() && !to.hasAgreed());
     if (to.pushQueue().size() > sizeBefore) {
       to.chargeResponse(entry.bytes());
     }
     return room;
+  }
+
+  private boolean removesEndpoints(PerScopeRecordIndex index, RecordIndexEntriesForKey entry) {
+    return index.scope() instanceof ReplicationScope.OfNode
+        && entry.highest().type() == RecordType.SERVICE_SPEC.number()
+        && records.records(index.scope(), entry.slotHash()).stream()
+            .anyMatch(
+                each -> each.decodePayload() instanceof ServiceSpec part && part.pods().isEmpty());
   }
 
   /**
@@ -448,18 +567,14 @@ final class GossipNeighbours {
    * neighbour may replicate. The budget applies only if this node replicates all scopes and the
    * neighbour does not run the authority.
    */
-  void resizeResponseBudget(GossipNeighbour neighbour, GossipEffects effects) {
+  void resizeResponseBudget(GossipNeighbour neighbour) {
     if (!replicated.all() || !neighbour.info().rateClass().isRateLimited()) {
       neighbour.setResponseBudget(null);
-    } else if (neighbour.tryResizeBudget(effects.tick)) {
+    } else {
       long visibleRecords =
           neighbour.replicatesAll()
               ? records.size()
-              : Arrays.stream(neighbour.announced().range(HashBuckets.Range.ALL))
-                  .mapToObj(records::index)
-                  .filter(index -> index != null && mayReceive(neighbour, index))
-                  .mapToLong(PerScopeRecordIndex::size)
-                  .sum();
+              : sharedScopes(neighbour).stream().mapToLong(PerScopeRecordIndex::size).sum();
       // Counting the records of thousands of members would cost too much.
       visibleRecords +=
           members.sharedWith(neighbour).stream()
@@ -473,10 +588,34 @@ final class GossipNeighbours {
     }
   }
 
-  /** Resumes pushing to the neighbours whose send budget was exhausted. */
-  void tick() {
+  /** Returns the indexes of the scopes that both nodes replicate, ordered by scope hash. */
+  List<PerScopeRecordIndex> sharedScopes(GossipNeighbour with) {
+    return with.sharedScopes(
+        aclRevision + records.scopesRevision(),
+        replicated.digest(),
+        () -> sharedScopes(with, HashBuckets.Range.ALL));
+  }
+
+  List<PerScopeRecordIndex> sharedScopes(GossipNeighbour with, HashBuckets.Range range) {
+    var acl = acl(with);
+    if (replicated.all() && with.replicatesAll() && acl.all()) {
+      return records.indexes(range);
+    }
+    var shared = new ArrayList<PerScopeRecordIndex>();
+    for (long hash : (replicated.all() ? with.announced() : replicated.hashes()).range(range)) {
+      var index = with.covers(hash) ? records.index(hash) : null;
+      if (index != null && acl.covers(index.scope())) {
+        shared.add(index);
+      }
+    }
+    return shared;
+  }
+
+  /** Resumes pushing to the neighbours whose send budget was exhausted or whose batch is due. */
+  void tick(GossipEffects effects) {
     waiting.addAll(stalled);
     stalled.clear();
+    push(true, effects);
   }
 
   /**
@@ -493,52 +632,59 @@ final class GossipNeighbours {
   }
 
   /**
-   * Sends queued records within the rate limits. Revocations go to all neighbours before any other
-   * records, and exports after all other records.
+   * Sends queued records within the rate limits. All neighbours get revocations first, then other
+   * urgent records, then routine ones, and exports last.
    */
   void push(GossipEffects effects) {
+    push(false, effects);
+  }
+
+  private void push(boolean isTick, GossipEffects effects) {
     if (waiting.isEmpty()) {
       return;
     }
-    push(GossipPushQueue.MOST_URGENT, effects);
-    push(GossipPushQueue.LEAST_URGENT, effects);
-    waiting.removeIf(neighbour -> neighbour.pushQueue().isEmpty());
-    pushExports(effects);
-    backlogged = total.isEmpty(effects.now) || (backlogged && !stalled.isEmpty());
+    for (int urgency : PASSES) {
+      for (var each : List.copyOf(waiting)) {
+        var queue = each.pushQueue();
+        int queued = queue.size();
+        int ticks = batchTicks(each);
+        // The neighbours' batches are due in different ticks, which avoids bursts.
+        if (urgency < GossipPushQueue.BATCHED
+            || ticks == 1
+            || queued >= FULL_BATCH
+            || (isTick && Math.floorMod(effects.tick + each.id().hashCode(), ticks) == 0)) {
+          push(each, urgency, effects);
+        }
+        if (queue.isEmpty()) {
+          waiting.remove(each);
+          stalled.remove(each);
+        } else if (queue.size() < queued) {
+          waiting.addLast(each); // The neighbours take turns if the total budget runs out.
+        }
+      }
+    }
+    backlogged = !hasRoutineBudget(effects) || (backlogged && !stalled.isEmpty());
     stalled.addAll(waiting);
     waiting.clear();
   }
 
-  /**
-   * Sends queued exports. The neighbours that received some go to the end of the line, so that all
-   * neighbours take turns if the total budget runs out.
-   */
-  private void pushExports(GossipEffects effects) {
-    for (var neighbour : List.copyOf(waiting)) {
-      int queued = neighbour.pushQueue().size();
-      push(neighbour, GossipPushQueue.EXPORTS, effects);
-      if (neighbour.pushQueue().isEmpty()) {
-        waiting.remove(neighbour);
-      } else if (neighbour.pushQueue().size() < queued) {
-        waiting.addLast(neighbour);
-      }
-    }
-  }
-
-  private void push(int leastUrgent, GossipEffects effects) {
-    waiting.forEach(neighbour -> push(neighbour, leastUrgent, effects));
+  /** A quarter of the total budget is reserved for urgent records and for comparisons. */
+  private boolean hasRoutineBudget(GossipEffects effects) {
+    return total.available(effects.now) > settings.totalBytes() / 4;
   }
 
   private void push(GossipNeighbour to, int leastUrgent, GossipEffects effects) {
     var batch = new ArrayList<Bytes>();
     int room = GossipMessageSplitter.pushCapacity();
     boolean exports = leastUrgent == GossipPushQueue.EXPORTS;
-    while (maySend(to, effects) && (!exports || maySendExports(to, effects))) {
+    while (maySend(to, effects)
+        && (leastUrgent <= RecordType.URGENT || hasRoutineBudget(effects))
+        && (!exports || maySendExports(to, effects))) {
       var next = to.pushQueue().poll(leastUrgent);
       if (next == null) {
         break;
       }
-      for (var record : recordsToPush(to, next)) {
+      for (var record : recordsToPush(to, next, effects)) {
         if (!batch.isEmpty() && GossipMessageSplitter.space(record) > room) {
           emitPush(to, batch, exports, effects);
           batch.clear();
@@ -553,11 +699,13 @@ final class GossipNeighbours {
     }
   }
 
-  private List<SignedRecord> recordsToPush(GossipNeighbour to, GossipPushQueue.QueuedRecord slot) {
+  private List<SignedRecord> recordsToPush(
+      GossipNeighbour to, GossipPushQueue.QueuedRecord slot, GossipEffects effects) {
     var index = records.index(slot.scope());
     return index == null || !mayPush(to, index)
         ? List.of()
-        : records.records(slot.scope(), slot.slotHash());
+        : effects.pushed.computeIfAbsent(
+            slot.slotHash(), hash -> records.records(slot.scope(), hash));
   }
 
   private boolean maySend(GossipNeighbour to, GossipEffects effects) {
@@ -572,16 +720,16 @@ final class GossipNeighbours {
       GossipNeighbour to, List<Bytes> batch, boolean exports, GossipEffects effects) {
     int bytes = emit(to, new GossipMessage.Push(batch), effects);
     if (exports) {
-      to.chargeExports(SignedDatagram.cost(bytes), rateClass);
+      to.chargeExports(GossipDatagram.cost(bytes), rateClass);
       totalExports.take(bytes);
     }
   }
 
   /** Sends a message, charges it to the send budgets, and returns the size of its datagram. */
   private int emit(GossipNeighbour to, GossipMessage message, GossipEffects effects) {
-    int bytes = GossipCodec.size(message) + SignedDatagram.OVERHEAD;
-    to.chargeSend(SignedDatagram.cost(bytes), rateClass);
-    total.take(Math.max(bytes, MIN_DATAGRAM_COST));
+    int bytes = GossipCodec.size(message) + GossipDatagram.OVERHEAD;
+    to.chargeSend(GossipDatagram.cost(bytes), rateClass);
+    total.take(Math.max(bytes, MIN_DATAGRAM_COST) / (1 + all.size() / NEIGHBOURS_PER_BUDGET));
     effects.sends.add(new Send(to.id(), message));
     return bytes;
   }

@@ -20,7 +20,13 @@ final class GossipPushQueue {
   /** The priority of revocations, which are sent first. */
   static final int MOST_URGENT = 0;
 
-  static final int LEAST_URGENT = 6;
+  /** The most urgent priority of the records that a busy cloud node sends in batches. */
+  static final int BATCHED = 5;
+
+  /** The priorities by which a routine record ranks below others of its type. */
+  private static final int ROUTINE = 3;
+
+  static final int LEAST_URGENT = 6 + ROUTINE;
 
   /** The priority of exports, which are sent after the records of all other priorities. */
   static final int EXPORTS = LEAST_URGENT + 1;
@@ -58,7 +64,8 @@ final class GossipPushQueue {
     if (queue != null && queue.containsKey(slotHash)) {
       return true;
     }
-    if (size == max) {
+    // An eighth is reserved, so that routine records cannot crowd out urgent ones.
+    if (size >= (urgency <= RecordType.URGENT ? max : max - max / 8)) {
       return false;
     }
     waiting.computeIfAbsent(urgency, _ -> new LinkedHashMap<>()).put(slotHash, scope);
@@ -89,9 +96,10 @@ final class GossipPushQueue {
         exports.remove(record.scope());
       }
     }
-    var queue = waiting.get(urgency(record.scope(), record.type()));
-    if (queue != null && queue.remove(record.slotHash()) != null) {
-      size--;
+    for (var queue : waiting.values()) {
+      if (queue.remove(record.slotHash()) != null) {
+        size--;
+      }
     }
   }
 
@@ -131,22 +139,13 @@ final class GossipPushQueue {
   /**
    * Returns the push priority of a record. Lower values are sent first. Exports and their rosters
    * are sent last, so that another cluster cannot delay this cluster's own records.
+   *
+   * @param routine whether the record can wait whatever its type, as in a first download
    */
-  static int urgency(ReplicationScope scope, RecordType type) {
+  static int urgency(ReplicationScope scope, RecordType type, boolean routine) {
     if (scope instanceof ReplicationScope.OfExports) {
       return EXPORTS;
     }
-    return switch (type.number()) {
-      case 6 -> MOST_URGENT; // Revocation
-      case 1, 7, 14 -> 1; // FabricSettings, TrustBundle, ClusterSetMembership
-      case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
-      case 15, 16 -> 2; // ClusterSetAdmission, MemberClusterProfile
-      case 4, 12, 13, 18 -> 3; // Endpoint, ActiveConnectors, NatMapping, RemoteClusterRoutes
-      case 5, 23 -> 4; // Observation, RemoteEdgeTunnels
-      case 10, 11 -> 4; // LocalServicePods, PeerLatencies: ahead of the many services
-      case 21, 22 -> 4; // NodePods, PodAddresses
-      case 9, 19, 20 -> 5; // ServiceSpec, PolicySnapshotIndex, PolicySnapshotBucket
-      default -> LEAST_URGENT;
-    };
+    return type.priority() + (routine && !(scope instanceof ReplicationScope.Fabric) ? ROUTINE : 0);
   }
 }

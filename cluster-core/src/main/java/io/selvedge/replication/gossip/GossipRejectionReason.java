@@ -10,7 +10,7 @@ public enum GossipRejectionReason {
   BAD_SIGNATURE,
   /** The source address does not belong to a trusted node. */
   NOT_A_NODE,
-  /** The signing key differs from the key in the sender's grant. */
+  /** The datagram is not authenticated with the key in the sender's grant. */
   WRONG_KEY,
   /** The sender is not yet reachable from this node. */
   NOT_A_NEIGHBOUR,

@@ -31,14 +31,14 @@ final class GossipResponseRateLimiter {
    * records in it.
    */
   void charge(int recordBytes) {
-    spent += SignedDatagram.COST_MIN + recordBytes;
+    spent += GossipDatagram.COST_MIN + recordBytes;
   }
 
   /**
    * Sizes the budget by the number and total size of the records that the neighbour may replicate.
    */
   void share(long records, long bytes) {
-    share = records * SignedDatagram.COST_MIN + bytes;
+    share = records * GossipDatagram.COST_MIN + bytes;
   }
 
   /** Returns whether any budget remains for responding to the neighbour. */

@@ -12,13 +12,13 @@ import java.time.Instant;
  *
  * @param tick the interval between ticks
  * @param budgetBytes the bytes sent to one neighbour per tick; may be exceeded by one datagram
- * @param totalBytes the bytes sent to all neighbours per tick; may be exceeded by one datagram
+ * @param totalBytes the bytes sent to all neighbours per tick; grows by the same amount for each
+ *     512 neighbours
  * @param maxQueuedSlots the capacity of each neighbour's push queue; anti-entropy delivers any
  *     overflow
  * @param maxAnnouncedScopes the number of scopes that one neighbour may announce
  * @param maxStoredBytes the total size of stored records above which new slots are rejected
  * @param fanOut the number of push targets on a node that does not replicate all scopes
- * @param pushPerSite the number of push targets per site on a node that replicates all scopes
  * @param maxRejectedRecords the number of rejected records to remember
  */
 public record GossipSettings(
@@ -29,11 +29,10 @@ public record GossipSettings(
     int maxAnnouncedScopes,
     long maxStoredBytes,
     int fanOut,
-    int pushPerSite,
     int maxRejectedRecords) {
   public static final GossipSettings DEFAULT =
       new GossipSettings(
-          Duration.ofMillis(500), 64 * 1024, 1 << 20, 4_096, 4_096, 256L << 20, 4, 2, 1_024);
+          Duration.ofMillis(500), 64 * 1024, 1 << 20, 4_096, 4_096, 256L << 20, 4, 1_024);
 
   public GossipSettings {
     if (tick.isNegative()
@@ -41,7 +40,7 @@ public record GossipSettings(
         || Math.min(budgetBytes, totalBytes) <= 0
         || Math.min(maxQueuedSlots, maxAnnouncedScopes) <= 0
         || maxStoredBytes <= 0
-        || Math.min(fanOut, pushPerSite) <= 0
+        || fanOut <= 0
         || maxRejectedRecords <= 0) {
       throw new IllegalArgumentException("all gossip settings must be positive");
     }

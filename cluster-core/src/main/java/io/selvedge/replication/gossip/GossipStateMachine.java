@@ -308,6 +308,9 @@ public final class GossipStateMachine {
         garbage.stream().filter(records::remove).forEach(effects.dropped::add);
       }
     }
+    if (effects.stored.stream().anyMatch(each -> each.scope().isServiceShard())) {
+      antiEntropy.onServicesChanged(ticks);
+    }
     neighbourhood.push(effects);
     var lost = records.dropUnreadable();
     if (!lost.isEmpty()) {
@@ -317,7 +320,7 @@ public final class GossipStateMachine {
   }
 
   private void tick(GossipEffects effects) {
-    neighbourhood.tick();
+    neighbourhood.tick(effects);
     for (var peer :
         neighbourhood.selectPollTargets(
             replicated.all() ? POLLS_PER_TICK_CLOUD : POLLS_PER_TICK, effects)) {
@@ -370,7 +373,7 @@ public final class GossipStateMachine {
     var neighbour = neighbourhood.get(from);
     if (neighbour != null) {
       neighbour.markSeen(effects.now);
-      neighbourhood.resizeResponseBudget(neighbour, effects);
+      neighbourhood.resizeResponseBudget(neighbour);
     }
     if (message instanceof GossipMessage.Push(var pushed)) {
       pushed.forEach(bytes -> receiveRecord(bytes, from, neighbour, effects));

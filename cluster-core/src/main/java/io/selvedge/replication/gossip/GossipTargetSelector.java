@@ -5,7 +5,6 @@ package io.selvedge.replication.gossip;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,25 +16,16 @@ import org.jspecify.annotations.Nullable;
  * forwards the record by the same rule, so a few targets per node reach almost all replicas.
  * Periodic comparisons deliver the record to the rest.
  *
- * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. Some
- * subscribers, such as nodes outside the writer's Communities, have no other neighbour that would
- * forward the record to them.
+ * <p>The record's writer pushes to all subscribers, if there are not too many. Some subscribers,
+ * such as nodes outside the writer's Communities, have no other neighbour that would forward the
+ * record to them. Cloud nodes always push to all subscribers.
  */
-record GossipTargetSelector(int targets, int perSite, boolean replicatesAll, String site) {
+record GossipTargetSelector(int targets, String site) {
   /**
-   * The maximum number of subscribers to which a record's writer or a cloud node pushes the record
-   * directly. With more subscribers, only a sample is chosen. The value is enough for a Community
-   * of 100 nodes and the other nodes that replicate their records.
+   * The maximum number of subscribers to which an edge pushes its own record directly. The value is
+   * enough for a Community of 100 nodes and the other nodes that replicate their records.
    */
   static final int MAX_BROADCAST = 256;
-
-  /** Creates the fan-out from the gossip settings, doubled for urgent records. */
-  static GossipTargetSelector of(
-      GossipSettings settings, boolean urgent, boolean replicatesAll, String site) {
-    int times = urgent ? 2 : 1;
-    return new GossipTargetSelector(
-        settings.fanOut() * times, settings.pushPerSite() * times, replicatesAll, site);
-  }
 
   /**
    * Selects push targets among the neighbours that replicate the record's scope and did not send
@@ -51,25 +41,11 @@ record GossipTargetSelector(int targets, int perSite, boolean replicatesAll, Str
     for (int i = candidates.size() - 1; i > 0; i--) {
       Collections.swap(candidates, i, random.nextInt(i + 1));
     }
-    if (candidates.size() <= MAX_BROADCAST && (replicatesAll || from == null)) {
+    if (candidates.size() <= MAX_BROADCAST && from == null) {
       return candidates;
-    }
-    if (replicatesAll) {
-      return choosePerSite(candidates);
     }
     boolean fromCloud = from != null && isCloudNode(from);
     return chooseAcrossSites(candidates, fromCloud);
-  }
-
-  private List<GossipNeighbour> choosePerSite(List<GossipNeighbour> candidates) {
-    var chosen = new ArrayList<GossipNeighbour>();
-    var counts = new HashMap<String, Integer>();
-    for (var each : candidates) {
-      if (isCloudNode(each) || counts.merge(each.info().site(), 1, Integer::sum) <= perSite) {
-        chosen.add(each);
-      }
-    }
-    return chosen;
   }
 
   /**

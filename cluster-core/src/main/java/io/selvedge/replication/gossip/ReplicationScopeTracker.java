@@ -7,11 +7,12 @@ import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.ReplicationScopeHashSet;
 import io.selvedge.replication.trust.ReplicationSubscriptions;
 import java.nio.charset.StandardCharsets;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the scopes that this node replicates: those that it subscribes to and those that it writes
@@ -29,7 +30,7 @@ public final class ReplicationScopeTracker {
 
   private final TreeSet<ReplicationScope> written = new TreeSet<>();
   private ReplicationSubscriptions subscriptions = ReplicationSubscriptions.NONE;
-  private ReplicationScopeHashSet hashes = ReplicationScopeHashSet.NONE;
+  private @Nullable ReplicationScopeHashSet hashes;
   private final Map<Long, Long> catchingUp = new HashMap<>();
 
   boolean all() {
@@ -45,12 +46,17 @@ public final class ReplicationScopeTracker {
    * scopes.
    */
   ReplicationScopeHashSet hashes() {
+    if (hashes == null) {
+      var scopes = new TreeSet<>(subscriptions.scopes());
+      scopes.addAll(all() ? List.of() : written);
+      hashes = ReplicationScopeHashSet.of(scopes);
+    }
     return hashes;
   }
 
   /** Returns whether a replicated scope is covered only by {@link CommunityMemberScopes}. */
   boolean isUnlisted(long scopeHash) {
-    return !subscriptions.unlisted().isEmpty() && !hashes.contains(scopeHash);
+    return !subscriptions.unlisted().isEmpty() && !hashes().contains(scopeHash);
   }
 
   ReplicationSubscriptions subscriptions() {
@@ -58,7 +64,7 @@ public final class ReplicationScopeTracker {
   }
 
   Bytes digest() {
-    return all() ? ALL : hashes.digest();
+    return all() ? ALL : hashes().digest();
   }
 
   /**
@@ -70,13 +76,14 @@ public final class ReplicationScopeTracker {
     if (next.equals(subscriptions)) {
       return;
     }
-    var before = hashes;
+    var before = hashes();
     subscriptions = next;
-    rehash();
-    catchingUp.keySet().removeIf(hash -> !hashes.contains(hash));
-    for (int i = 0; i < hashes.size(); i++) {
-      if (!before.contains(hashes.get(i))) {
-        catchingUp.put(hashes.get(i), tick + CATCHING_UP_TICKS);
+    hashes = null;
+    var after = hashes();
+    catchingUp.keySet().removeIf(hash -> !after.contains(hash));
+    for (int i = 0; i < after.size(); i++) {
+      if (!before.contains(after.get(i))) {
+        catchingUp.put(after.get(i), tick + CATCHING_UP_TICKS);
       }
     }
   }
@@ -96,24 +103,10 @@ public final class ReplicationScopeTracker {
     catchingUp.keySet().removeIf(covered::test);
   }
 
-  /**
-   * Adds a scope that this node writes to. Returns true if the node had not written to it before.
-   */
-  boolean addWritten(ReplicationScope scope) {
-    boolean added = written.add(scope);
-    if (added) {
-      rehash();
+  /** Adds a scope that this node writes to. */
+  void addWritten(ReplicationScope scope) {
+    if (written.add(scope)) {
+      hashes = null;
     }
-    return added;
-  }
-
-  private void rehash() {
-    if (all()) {
-      hashes = ReplicationScopeHashSet.NONE;
-      return;
-    }
-    Collection<ReplicationScope> scopes = new TreeSet<>(subscriptions.scopes());
-    scopes.addAll(written);
-    hashes = ReplicationScopeHashSet.of(scopes);
   }
 }

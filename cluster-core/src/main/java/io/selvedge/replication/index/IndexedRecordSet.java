@@ -184,14 +184,17 @@ public final class IndexedRecordSet {
     return read(scope, filter).toList();
   }
 
+  /** Returns the records whose index entries match, without reading other bodies. */
+  public List<SignedRecord> matching(Predicate<RecordIndexEntry> filter) {
+    return scopes().stream().flatMap(scope -> read(scope, filter)).toList();
+  }
+
   /** Returns the records of one writer, without reading the bodies of other records. */
   public List<SignedRecord> recordsOf(RecordPublicKey writer) {
     if (writers.of(writer).records() == 0) {
       return List.of();
     }
-    return scopes().stream()
-        .flatMap(scope -> read(scope, indexed -> indexed.writer().equals(writer)))
-        .toList();
+    return matching(indexed -> indexed.writer().equals(writer));
   }
 
   /** Like {@link #recordsOf(RecordPublicKey)}, but faster if one scope has all records. */
@@ -317,6 +320,11 @@ public final class IndexedRecordSet {
   /** Returns a counter that increases whenever the stored records change. */
   public long revision() {
     return revision;
+  }
+
+  /** Returns a counter that increases whenever a scope gets its first record or loses its last. */
+  public long scopesRevision() {
+    return indexes.revision();
   }
 
   /**

@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 final class RecordIndexesByScope {
   private final Map<ReplicationScope, PerScopeRecordIndex> byScope = new HashMap<>();
   private final List<PerScopeRecordIndex> byHash = new ArrayList<>();
+  private long revision;
+
+  long revision() {
+    return revision;
+  }
 
   /** Returns a read-only view of all indexes, ordered by scope hash. */
   List<PerScopeRecordIndex> all() {
@@ -68,6 +73,7 @@ final class RecordIndexesByScope {
   }
 
   void remove(PerScopeRecordIndex empty) {
+    revision++;
     byScope.remove(empty.scope());
     byHash.remove(Collections.binarySearch(byHash, empty, PerScopeRecordIndex.BY_HASH));
   }
@@ -83,6 +89,7 @@ final class RecordIndexesByScope {
   }
 
   private void add(PerScopeRecordIndex index) {
+    revision++;
     byScope.put(index.scope(), index);
     int at = Collections.binarySearch(byHash, index, PerScopeRecordIndex.BY_HASH);
     byHash.add(at < 0 ? -at - 1 : at, index);

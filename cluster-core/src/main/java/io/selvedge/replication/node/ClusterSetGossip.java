@@ -13,11 +13,11 @@ import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.replication.gossip.CrossClusterRecordQuotas;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.GossipStateMachine;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -82,8 +82,6 @@ final class ClusterSetGossip {
     /** Adds records to the node's store, and replicates them within the cluster. */
     void store(List<SignedRecord> records, Instant now, RandomGenerator random);
 
-    Bytes sign(GossipMessage message);
-
     void emit(ReplicationEffect effect);
   }
 
@@ -108,7 +106,7 @@ final class ClusterSetGossip {
           return verifier.verify(key, bytes, signature);
         };
     this.gossip = new GossipStateMachine(Set.of(), store.newSubset(), counting::verify, settings);
-    this.authenticator = new DatagramAuthenticator(self.subject(), verifier, settings);
+    this.authenticator = new DatagramAuthenticator(self, settings);
   }
 
   /** Returns the control address of the connector with the given key, or null if there is none. */
@@ -279,11 +277,11 @@ final class ClusterSetGossip {
       return;
     }
     var cluster = peer.id().cluster();
-    if (!clusterRates.tryTake(cluster, SignedDatagram.cost(bytes.size()), now)) {
+    if (!clusterRates.tryTake(cluster, GossipDatagram.cost(bytes.size()), now)) {
       reject(peer.id(), GossipRejectionReason.RATE, "the sender's cluster exceeded its rate limit");
       return;
     }
-    switch (authenticator.admitRemote(peer.id(), peer.key(), bytes)) {
+    switch (authenticator.open(peer.id(), peer.key(), bytes)) {
       case DatagramAuthenticator.Rejected(var cause, var detail) ->
           reject(peer.id(), cause, detail);
       case DatagramAuthenticator.Authenticated(var id, var message) -> {
@@ -291,7 +289,7 @@ final class ClusterSetGossip {
         hasRejected = false;
         on(new GossipStateMachine.MessageReceived(id, message), now, random);
         if (hasRejected) {
-          clusterRates.penalize(cluster, (long) signatureChecks * SignedDatagram.COST_MIN);
+          clusterRates.penalize(cluster, (long) signatureChecks * GossipDatagram.COST_MIN);
         }
       }
     }
@@ -372,7 +370,8 @@ final class ClusterSetGossip {
     var peer = peers.get(to);
     if (peer != null) {
       replica.emit(
-          new ReplicationEffect.SendToRemoteCluster(peer.controlAddress(), replica.sign(message)));
+          new ReplicationEffect.SendToRemoteCluster(
+              peer.controlAddress(), GossipDatagram.seal(self.signer(), peer.key(), message)));
     }
   }
 

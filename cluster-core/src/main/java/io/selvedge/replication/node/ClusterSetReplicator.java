@@ -18,7 +18,6 @@ import io.selvedge.replication.service.TrustedServiceExportReader;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ClusterSetRecordAccessRules;
 import io.selvedge.replication.trust.TrustedFabricView;
-import io.selvedge.wire.GossipMessage;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Collections;
@@ -337,11 +336,6 @@ final class ClusterSetReplicator {
           ownEdges.invalidate();
         }
       }
-    }
-
-    @Override
-    public Bytes sign(GossipMessage message) {
-      return effects.sign(message);
     }
 
     @Override

@@ -6,14 +6,12 @@ import io.selvedge.model.Bytes;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
-import io.selvedge.ratelimit.BoundedCache;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
-import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.GossipMessage;
@@ -25,45 +23,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates incoming gossip datagrams. A datagram must come from the fabric address of a
- * trusted node and be signed with that node's key. Datagrams from unknown or flooding senders are
- * rejected before the expensive signature check.
+ * trusted node, be authenticated with that node's key, and be within that node's rate limits.
  */
 final class DatagramAuthenticator {
-  private static final int VERIFIED_CACHE_SIZE = 1_024;
-
-  /**
-   * The size limit for caching a verified datagram, in bytes. Larger datagrams contain record
-   * updates and are rarely received twice, so caching them would not help.
-   */
-  private static final int MAX_CACHED_BYTES = 512;
-
   /**
    * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a
    * rate limit.
    */
   private static final int PENALTY_DATAGRAMS = 5;
 
-  /** A verifier that accepts everything, used for datagrams that were already verified. */
-  private static final SignatureVerifier SKIP_VERIFICATION = (_, _, _) -> true;
-
-  /**
-   * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams,
-   * and verifying a signature takes about 1 ms on an edge.
-   */
-  private final BoundedCache<Bytes, Boolean> verified = new BoundedCache<>(VERIFIED_CACHE_SIZE);
-
-  private final SignatureVerifier verifier;
   private final KeyedLimiter<RecordSubjectId> byteRates;
 
   /** Limits the datagrams of nodes that must throttle their traffic to this node. */
   private final KeyedLimiter<RecordSubjectId> datagramRates =
       new KeyedLimiter<>(FloodLimits.GOSSIP_RECEIVE);
 
-  private final RecordSubjectId self;
+  private final RecordReplicationStateMachine.Identity self;
 
-  DatagramAuthenticator(RecordSubjectId self, SignatureVerifier verifier, GossipSettings settings) {
+  DatagramAuthenticator(RecordReplicationStateMachine.Identity self, GossipSettings settings) {
     this.self = self;
-    this.verifier = verifier;
     this.byteRates = new KeyedLimiter<>(settings.receiveRate());
   }
 
@@ -81,48 +59,28 @@ final class DatagramAuthenticator {
       return new Rejected(
           GossipRejectionReason.NOT_A_NODE, "the source address does not belong to a trusted node");
     }
-    try {
-      var datagram = SignedDatagram.parse(bytes);
-      if (!grant.recordKey().equals(datagram.sender())) {
-        return new Rejected(
-            GossipRejectionReason.WRONG_KEY, "the signing key does not match the sender's grant");
-      }
-      boolean rateLimited =
-          isConnectorOrAuthority(view, self) && GossipRateLimitTier.of(grant).isRateLimited();
-      if (!byteRates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
-          || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
-        return new Rejected(GossipRejectionReason.RATE, "the sender exceeded its rate limit");
-      }
-      return verify(from, datagram, bytes);
-    } catch (MalformedRecordException malformed) {
-      return new Rejected(GossipRejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
+    boolean rateLimited =
+        isConnectorOrAuthority(view, self.subject())
+            && GossipRateLimitTier.of(grant).isRateLimited();
+    if (!byteRates.tryTake(from, GossipDatagram.cost(bytes.size()), now)
+        || (rateLimited && !datagramRates.tryTake(from, 1, now))) {
+      return new Rejected(GossipRejectionReason.RATE, "the sender exceeded its rate limit");
     }
+    return open(from, grant.recordKey(), bytes);
   }
 
-  /** Authenticates a datagram from a remote connector. The caller must limit the sender's rate. */
-  Result admitRemote(RecordSubjectId from, RecordPublicKey key, Bytes bytes) {
+  /** Authenticates a datagram with the sender's key. The caller must limit the sender's rate. */
+  Result open(RecordSubjectId from, RecordPublicKey key, Bytes bytes) {
     try {
-      var datagram = SignedDatagram.parse(bytes);
-      return key.equals(datagram.sender())
-          ? verify(from, datagram, bytes)
-          : new Rejected(
+      var message = GossipDatagram.open(self.signer(), key, bytes);
+      return message == null
+          ? new Rejected(
               GossipRejectionReason.WRONG_KEY,
-              "the signing key does not match the profile of the sender's cluster");
+              "the datagram is not authenticated with the keys of its sender and of this node")
+          : new Authenticated(from, message);
     } catch (MalformedRecordException malformed) {
       return new Rejected(GossipRejectionReason.MALFORMED, String.valueOf(malformed.getMessage()));
     }
-  }
-
-  private Result verify(RecordSubjectId from, SignedDatagram datagram, Bytes bytes)
-      throws MalformedRecordException {
-    var message = datagram.message(verified.get(bytes) == null ? verifier : SKIP_VERIFICATION);
-    if (message == null) {
-      return new Rejected(GossipRejectionReason.BAD_SIGNATURE, "the signature is invalid");
-    }
-    if (bytes.size() <= MAX_CACHED_BYTES) {
-      verified.put(bytes, true);
-    }
-    return new Authenticated(from, message);
   }
 
   /**

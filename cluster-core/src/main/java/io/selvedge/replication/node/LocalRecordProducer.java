@@ -10,6 +10,7 @@ import io.selvedge.model.Payload.FabricSettings;
 import io.selvedge.model.Payload.ObservedNatEndpoint;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
+import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.ObservedEndpoint;
@@ -93,7 +94,7 @@ final class LocalRecordProducer {
         boolean nat = !endpoint.payload().addresses().contains(seen.address());
         var observation = new ObservedNatEndpoint(seen.address(), seen.port(), nat);
         var record =
-            hasChanged(stored, entry.getKey(), observation)
+            hasChanged(view, entry.getKey(), observation)
                 ? own.signIfChanged(stored, entry.getKey(), observation)
                 : null;
         if (record != null) {
@@ -109,10 +110,13 @@ final class LocalRecordProducer {
    * because NAT devices reassign ports arbitrarily.
    */
   private boolean hasChanged(
-      IndexedRecordSet stored, RecordSubjectId peer, ObservedNatEndpoint seen) {
-    return !(own.currentPayload(stored, seen.type(), peer) instanceof ObservedNatEndpoint known
-        && known.address().equals(seen.address())
-        && known.behindNat() == seen.behindNat());
+      TrustedFabricView view, RecordSubjectId peer, ObservedNatEndpoint seen) {
+    return view.stored(new ReplicationScope.OfNode(peer)).stream()
+        .noneMatch(each ->
+            each.payload() instanceof ObservedNatEndpoint known
+                && each.header().writer().equals(own.key())
+                && known.address().equals(seen.address())
+                && known.behindNat() == seen.behindNat());
   }
 
   private static Collection<Cidr> overlay(FabricSettings settings) {

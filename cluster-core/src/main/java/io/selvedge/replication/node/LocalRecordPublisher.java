@@ -4,6 +4,7 @@ package io.selvedge.replication.node;
 
 import io.selvedge.model.Payload;
 import io.selvedge.model.RecordHeader;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSlotKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
@@ -32,6 +33,10 @@ final class LocalRecordPublisher {
   /** Ensures that the next version is higher than a version seen on another node. */
   void raiseAbove(RecordVersion seen) {
     versions.raiseAbove(seen);
+  }
+
+  RecordPublicKey key() {
+    return signer.key();
   }
 
   RecordVersion nextVersion() {

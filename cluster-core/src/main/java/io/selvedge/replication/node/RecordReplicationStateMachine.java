@@ -12,6 +12,7 @@ import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
@@ -24,6 +25,7 @@ import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.replication.service.TrustedServiceReader;
+import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.RecordReadPermissions;
 import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.replication.trust.TrustedFabricView;
@@ -33,6 +35,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -78,6 +81,13 @@ public final class RecordReplicationStateMachine {
   private TrustedFabricView view;
   private List<IpAddress> underlay = List.of();
   private boolean ownRecordsDirty = true;
+  private boolean aclsDirty = true;
+  private boolean readsAll;
+  private Map<RecordSubjectId, ObservedEndpoint> observed = Map.of();
+
+  /** The observed peers whose own addresses have arrived or changed since the last tick. */
+  private final Map<RecordSubjectId, ObservedEndpoint> moved = new TreeMap<>();
+
   private long ticks;
   private boolean fromTrustedSource;
 
@@ -104,8 +114,8 @@ public final class RecordReplicationStateMachine {
     this.self = self;
     this.verifier = verifier;
     this.tickInterval = settings.tick();
-    this.effects = new ReplicationEffectQueue(self.signer());
-    this.gate = new DatagramAuthenticator(self.subject(), verifier, settings);
+    this.effects = new ReplicationEffectQueue();
+    this.gate = new DatagramAuthenticator(self, settings);
     this.gossip =
         new GossipStateMachine(
             Set.of(self.signer().key()), stored, this::hasValidSignature, settings);
@@ -261,8 +271,11 @@ public final class RecordReplicationStateMachine {
         reachable.addAll(peers);
         updateNeighbours(now, random);
       }
-      case ReplicationInputEvent.EndpointsObserved(var peers) ->
-          write(localRecords.observations(view, records(), peers), now, random);
+      case ReplicationInputEvent.EndpointsObserved(var peers) -> {
+        observed = peers;
+        moved.clear();
+        write(localRecords.observations(view, records(), peers), now, random);
+      }
       case ReplicationInputEvent.UnderlayChanged(var addresses) -> {
         if (!addresses.equals(underlay)) {
           underlay = addresses;
@@ -327,7 +340,7 @@ public final class RecordReplicationStateMachine {
 
   private RecordReadPermissions acl(RecordSubjectId node) {
     var granted = view.scopeAcl(node);
-    return granted.all() || !view.scopeAcl(self.subject()).all()
+    return granted.all() || !readsAll
         ? granted
         : new RecordReadPermissions(
             false,
@@ -337,9 +350,19 @@ public final class RecordReplicationStateMachine {
                         || policies.mayRead(node, name, view)));
   }
 
+  private void updateAcls(Instant now, RandomGenerator random) {
+    if (aclsDirty) {
+      aclsDirty = false;
+      readsAll = view.scopeAcl(self.subject()).all();
+      gossip(new GossipStateMachine.AclsChanged(this::acl), now, random);
+    }
+  }
+
   private void readPolicies(Instant now, RandomGenerator random) {
     var namespaces = policies.namespaces(records());
     var updated = policies.read(records(), view, !gossip.awaitsPolicies());
+    aclsDirty |= updated != null && readsAll;
+    updateAcls(now, random);
     if (!namespaces.equals(policies.namespaces(records()))) {
       gossip(new GossipStateMachine.SubscriptionsChanged(subscriptions()), now, random);
     }
@@ -437,6 +460,8 @@ public final class RecordReplicationStateMachine {
           effects.add(new ReplicationEffect.DuplicateIdentity(duplicate));
     }
     writeOwn(now, random);
+    write(localRecords.observations(view, records(), moved), now, random);
+    moved.clear();
     writePodAddresses(tickInterval, now, random);
     clusterSet.tick(now, random);
     // Waiting for the tick limits how often another cluster can change this node's plan.
@@ -562,6 +587,11 @@ public final class RecordReplicationStateMachine {
   }
 
   private void markChanged(SignedRecord record) {
+    // Neither Services nor the records that nodes write about nodes grant any access.
+    aclsDirty |=
+        !record.type().equals(RecordType.SERVICE_SPEC)
+            && !(record.scope() instanceof ReplicationScope.OfNode
+                && view.writerOf(record.writer()) != null);
     if (record.type().isPolicy() && !record.scope().spansClusters()) {
       policies.markChanged(record);
       if (record.writer().equals(self.signer().key())) {
@@ -573,13 +603,16 @@ public final class RecordReplicationStateMachine {
       clusterSet.markExportChanged(record);
     } else if (record.scope().isInView()) {
       changed.add(record.scope());
+      if (record.type().equals(RecordType.ENDPOINT)) {
+        moved.compute(record.subject(), (peer, _) -> observed.get(peer));
+      }
     }
   }
 
   private void send(RecordSubjectId to, GossipMessage message) {
     var grant = view.nodeGrant(to);
     if (grant != null) {
-      var datagram = effects.sign(message);
+      var datagram = GossipDatagram.seal(self.signer(), grant.recordKey(), message);
       effects.add(new ReplicationEffect.Send(grant.fabricAddress(), datagram));
     }
   }
@@ -616,7 +649,7 @@ public final class RecordReplicationStateMachine {
       clusterSet.update(now, random);
     }
     gossip(new GossipStateMachine.QuotasChanged(this::quota), now, random);
-    gossip(new GossipStateMachine.AclsChanged(this::acl), now, random);
+    updateAcls(now, random);
     if (neighbours.live().isEmpty()
         || view.grants().changedKeys(initial.grants()).stream()
             .anyMatch(this::isNeighbourInfoStale)) {

@@ -3,6 +3,7 @@
 package io.selvedge.replication.node;
 
 import io.selvedge.model.Bytes;
+import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
@@ -12,6 +13,7 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServiceExports;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.TrustedFabricView;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -76,4 +78,28 @@ public sealed interface ReplicationEffect {
 
   /** Signals that a peer has stopped using its direct path to this node. */
   record PeerFellBackToRelay(RecordSubjectId peer) implements ReplicationEffect {}
+
+  /**
+   * Joins each {@link Store} with the one before it, unless another write to disk lies between
+   * them. Storing a record early is otherwise harmless, and each write waits for the disk.
+   */
+  static List<ReplicationEffect> withJoinedStores(List<ReplicationEffect> effects) {
+    var joined = new ArrayList<ReplicationEffect>();
+    int open = -1;
+    for (var effect : effects) {
+      if (effect instanceof Store(var more) && open >= 0) {
+        joined.set(
+            open, new Store(ImmutableCopies.concat(((Store) joined.get(open)).records(), more)));
+        continue;
+      }
+      open =
+          switch (effect) {
+            case Store _ -> joined.size();
+            case Delete _, ReserveVersions _, SavePolicySnapshot _ -> -1;
+            default -> open;
+          };
+      joined.add(effect);
+    }
+    return joined;
+  }
 }

@@ -7,13 +7,11 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps a message between nodes with the sender's key and a signature that is valid for only one
- * kind of message.
+ * Wraps a report message with the sender's key and a signature.
  *
  * <p>To read a message, call {@link #parse}, check {@link #sender}, and then call {@link #open}.
  * Messages from unknown senders can thus be rejected cheaply, and unverified content is never
@@ -29,32 +27,18 @@ public final class SignedEnvelope {
    */
   public static final int SIZE_MAX = RecordCodec.RECORD_SIZE_MAX + OVERHEAD + 16;
 
-  private final Kind kind;
+  /** Prevents the reuse of a signature for a record. */
+  private static final Bytes CONTEXT = Bytes.utf8("selvedge reports 1\0");
+
   private final GossipCodec.Datagram parts;
 
-  /**
-   * The kind of message in an envelope. Each kind has its own signature context, so a signature
-   * cannot be reused for another kind or for a record.
-   */
-  public enum Kind {
-    GOSSIP("selvedge datagram 1\0"),
-    REPORTS("selvedge reports 1\0");
-
-    private final String context;
-
-    Kind(String context) {
-      this.context = context;
-    }
-  }
-
-  private SignedEnvelope(Kind kind, GossipCodec.Datagram parts) {
-    this.kind = kind;
+  private SignedEnvelope(GossipCodec.Datagram parts) {
     this.parts = parts;
   }
 
   /** Signs a message body and returns the datagram to send. */
-  public static Bytes sign(Kind kind, Signer sender, Bytes body) {
-    var signature = sender.sign(signingInput(kind, sender.key(), body));
+  public static Bytes sign(Signer sender, Bytes body) {
+    var signature = sender.sign(signingInput(sender.key(), body));
     return GossipCodec.encode(new GossipCodec.Datagram(sender.key(), signature, body));
   }
 
@@ -64,12 +48,12 @@ public final class SignedEnvelope {
    * @throws MalformedRecordException if the datagram is larger than {@link #SIZE_MAX} or is not a
    *     valid envelope
    */
-  public static SignedEnvelope parse(Kind kind, Bytes datagram) throws MalformedRecordException {
+  public static SignedEnvelope parse(Bytes datagram) throws MalformedRecordException {
     if (datagram.size() > SIZE_MAX) {
       throw new MalformedRecordException(
           "datagram", "has %d bytes; the limit is %d".formatted(datagram.size(), SIZE_MAX));
     }
-    return new SignedEnvelope(kind, GossipCodec.decodeDatagram(datagram));
+    return new SignedEnvelope(GossipCodec.decodeDatagram(datagram));
   }
 
   public RecordPublicKey sender() {
@@ -79,15 +63,10 @@ public final class SignedEnvelope {
   /** Verifies the signature and returns the message body, or null if the signature is invalid. */
   public @Nullable Bytes open(SignatureVerifier verifier) {
     var body = parts.body();
-    return verifier.verify(sender(), signingInput(kind, sender(), body), parts.signature())
-        ? body
-        : null;
+    return verifier.verify(sender(), signingInput(sender(), body), parts.signature()) ? body : null;
   }
 
-  private static Bytes signingInput(Kind kind, RecordPublicKey sender, Bytes body) {
-    byte[] context = kind.context.getBytes(StandardCharsets.US_ASCII);
-    var bytes = ByteBuffer.allocate(context.length + 32 + body.size());
-    bytes.put(context).put(sender.bytes().toArray()).put(body.toArray());
-    return Bytes.of(bytes.array());
+  private static Bytes signingInput(RecordPublicKey sender, Bytes body) {
+    return Bytes.concat(List.of(CONTEXT, sender.bytes(), body));
   }
 }

@@ -12,6 +12,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Signs records with a writer's key. Callers must never sign two different payloads with the same
@@ -22,6 +23,14 @@ public interface Signer {
 
   /** Returns the deterministic 64-byte signature of the given bytes. */
   Bytes sign(Bytes bytes);
+
+  /**
+   * Returns a message authentication code that the holder of the peer's key computes alike, or null
+   * if the two keys have no shared secret.
+   */
+  default @Nullable Bytes authenticate(RecordPublicKey peer, Bytes bytes) {
+    return null;
+  }
 
   /**
    * Signs a payload and checks that the resulting record can be decoded.

@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes
@@ -28,9 +29,17 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
     if (own == null) {
       return NONE;
     }
-    return own.isEdge()
-        ? new RecordReadPermissions(false, scope -> mayRead(node, own, scope, view))
-        : ALL;
+    if (!own.isEdge()) {
+      return ALL;
+    }
+    var communities = view.communitiesOf(own);
+    // An edge does not store all Communities of its peers, so the peers' grants count too.
+    return new RecordReadPermissions(
+        false,
+        scope ->
+            (scope instanceof ReplicationScope.OfNode(var other)
+                    && Community.anyLists(communities, other))
+                || mayRead(node, own, scope, view));
   }
 
   public boolean covers(ReplicationScope scope) {
@@ -53,25 +62,17 @@ public record RecordReadPermissions(boolean all, Predicate<ReplicationScope> sco
       case ReplicationScope.OfNode(var other) ->
           other.equals(node)
               || own.backbone().contains(other)
-              || sharesSiteOrCommunity(node, own, other, view)
+              || sharesSiteOrCommunity(own, view.nodeGrant(other))
               || isConnector(other, view)
               || isSeparateAuthority(other, view)
               || listedAuthorities(view).anyMatch(other::equals);
     };
   }
 
-  /**
-   * Returns whether the other node shares a site or Community with this grant. Both the other
-   * node's grant and the Community records are checked, because an edge does not store all
-   * Communities of its peers.
-   */
-  private static boolean sharesSiteOrCommunity(
-      RecordSubjectId node, NodeGrant own, RecordSubjectId other, TrustedFabricView view) {
-    var grant = view.nodeGrant(other);
-    return (grant != null
-            && (grant.site().equals(own.site())
-                || !Collections.disjoint(grant.communities(), own.communities())))
-        || Community.anyLists(view.communitiesOf(node), other);
+  private static boolean sharesSiteOrCommunity(NodeGrant own, @Nullable NodeGrant other) {
+    return other != null
+        && (other.site().equals(own.site())
+            || !Collections.disjoint(other.communities(), own.communities()));
   }
 
   /**

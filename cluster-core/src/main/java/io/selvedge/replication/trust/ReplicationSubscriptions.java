@@ -69,7 +69,8 @@ public record ReplicationSubscriptions(
       (unlisted.isEmpty() ? view.grants() : view.cloudGrants())
           .forEach((candidate, other) -> {
             if (other.payload().site().equals(own.site())
-                || RecordReadPermissions.isSeparateAuthority(candidate, view)) {
+                || (other.payload().hasAuthority()
+                    && RecordReadPermissions.isSeparateAuthority(candidate, view))) {
               nodes.add(candidate);
             }
           });

@@ -382,7 +382,10 @@ public final class TrustedFabricView {
 
   /** Returns the known Communities that a node's grant lists, even if they omit the node. */
   public List<Community> communitiesOf(RecordSubjectId node) {
-    var grant = nodeGrant(node);
+    return communitiesOf(nodeGrant(node));
+  }
+
+  List<Community> communitiesOf(@Nullable NodeGrant grant) {
     var known = new ArrayList<Community>();
     for (var name : grant == null ? Set.<String>of() : grant.communities()) {
       var record = communities.get(name);

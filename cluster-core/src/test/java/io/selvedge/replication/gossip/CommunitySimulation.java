@@ -56,7 +56,7 @@ class CommunitySimulation {
     network.run(Duration.ofSeconds(seconds));
     long bytes =
         network.sent.stream()
-            .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
+            .mapToLong(sent -> GossipCodec.size(sent) + GossipDatagram.OVERHEAD)
             .sum();
     assertThat(bytes / seconds / network.nodes.size()).isLessThan(1_000);
   }

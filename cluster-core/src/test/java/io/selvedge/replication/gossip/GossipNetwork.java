@@ -239,7 +239,7 @@ final class GossipNetwork {
   }
 
   private static void checkInvariants(Node receiver, GossipMessage message, Bytes bytes) {
-    int size = bytes.size() + SignedDatagram.OVERHEAD;
+    int size = bytes.size() + GossipDatagram.OVERHEAD;
     if (message instanceof GossipMessage.Push(var pushed)) {
       assertThat(size <= GossipMessageSplitter.TARGET_SIZE || pushed.size() == 1)
           .as("%d bytes", size)

@@ -16,12 +16,15 @@ class GossipPushQueueTest {
     var exports = new ReplicationScope.OfExports("suzhou");
     var shard = ReplicationScope.OfService.SHARDS.getFirst();
     for (int i = 0; i < 8; i++) {
-      queue.offer(exports, Bytes.ofLongs(i), GossipPushQueue.urgency(exports, RecordType.ROSTER));
+      queue.offer(
+          exports, Bytes.ofLongs(i), GossipPushQueue.urgency(exports, RecordType.ROSTER, false));
     }
 
     assertThat(
             queue.offer(
-                shard, Bytes.ofLongs(8), GossipPushQueue.urgency(shard, RecordType.SERVICE_SPEC)))
+                shard,
+                Bytes.ofLongs(8),
+                GossipPushQueue.urgency(shard, RecordType.SERVICE_SPEC, false)))
         .isTrue();
     assertThat(queue.poll(GossipPushQueue.LEAST_URGENT))
         .isEqualTo(new GossipPushQueue.QueuedRecord(shard, Bytes.ofLongs(8)));

@@ -360,7 +360,7 @@ class GossipStateMachineTest {
 
   private static GossipSettings settings(int maxQueuedSlots, long maxStoredBytes) {
     return new GossipSettings(
-        Duration.ofSeconds(1), 4_000, 1 << 20, maxQueuedSlots, 16, maxStoredBytes, 4, 2, 16);
+        Duration.ofSeconds(1), 4_000, 1 << 20, maxQueuedSlots, 16, maxStoredBytes, 4, 16);
   }
 
   private static GossipStateMachine newGossip(GossipSettings settings) {

@@ -27,7 +27,7 @@ class GossipTargetSelectorTest {
   /** The defaults, with a total budget that lets hundreds of neighbours connect in one instant. */
   private static final GossipSettings SETTINGS =
       new GossipSettings(
-          Duration.ofMillis(500), 64 << 10, 16 << 20, 4_096, 4_096, 256L << 20, 4, 2, 1_024);
+          Duration.ofMillis(500), 64 << 10, 16 << 20, 4_096, 4_096, 256L << 20, 4, 1_024);
 
   private final Map<RecordSubjectId, NeighbourInfo> neighbours = new HashMap<>();
 
@@ -74,7 +74,7 @@ class GossipTargetSelectorTest {
     var fromCloudNode =
         TestGossip.receiversOf(
             revocation, withNeighbours(ReplicationSubscriptions.ALL, seed).on(publish));
-    assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 4L);
+    assertThat(sites(fromCloudNode)).hasSize(SITES + 1).containsEntry("s3", 5L);
   }
 
   @Property(tries = 5)
@@ -99,17 +99,16 @@ class GossipTargetSelectorTest {
   }
 
   @Property(tries = 50)
-  void cloudNodePushesToTwoPerSiteAndAllCloudNodes(@ForAll long seed) {
+  void cloudNodePushesToAllSubscribers(@ForAll long seed) {
     var cloudNode = withNeighbours(ReplicationSubscriptions.ALL, seed);
-    var record = TestGossip.record(0, 1);
+    var record = TestGossip.record(0, "x", 1, RecordType.COMMUNITY, 50);
 
     var receivers =
         TestGossip.receiversOf(
             record, cloudNode.on(new GossipStateMachine.RecordsPublished(List.of(record))));
 
     assertThat(countCloudNodes(receivers)).isEqualTo(3);
-    assertThat(receivers).hasSize(2 * SITES + 3).doesNotHaveDuplicates();
-    assertThat(sites(receivers)).containsEntry("s0", 2L).containsEntry("s7", 2L);
+    assertThat(receivers).hasSize(5 * SITES + 3).doesNotHaveDuplicates();
   }
 
   @Property(tries = 50)

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests that unresponsive neighbours are polled less and less often. */
 class PollBackoffTest {
   private static final NeighbourInfo NEAR = new NeighbourInfo("s1", GossipRateLimitTier.EDGE);
-  private static final Bytes ANY = Bytes.of(new byte[16]);
+  private static final Bytes ANY = Bytes.ofLongs(1, 1);
 
   private final TestGossip node =
       new TestGossip(

@@ -161,7 +161,7 @@ class RepairTest {
 
   private long bytes() {
     return network.sent.stream()
-        .mapToLong(sent -> GossipCodec.size(sent) + SignedDatagram.OVERHEAD)
+        .mapToLong(sent -> GossipCodec.size(sent) + GossipDatagram.OVERHEAD)
         .sum();
   }
 

@@ -13,8 +13,8 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.plan.Fabrics;
 import io.selvedge.plan.NodeNetworkPlanner;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -176,7 +176,7 @@ class AuthorityHandoverDelayTest {
   }
 
   private void receive(RecordReplicationStateMachine edge, GossipMessage message) {
-    var datagram = SignedDatagram.sign(TestKeys.signer(0), message);
+    var datagram = GossipDatagram.seal(TestKeys.signer(0), TestKeys.signer(1).key(), message);
     edge.on(new ReplicationInputEvent.Datagram(TestRecords.address(0), datagram), now(), random);
   }
 

@@ -9,8 +9,8 @@ import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
@@ -244,7 +244,8 @@ final class ClusterSetNetwork {
     return connector(to)
         .on(
             new ReplicationInputEvent.RemoteClusterDatagram(
-                controlAddress(from), SignedDatagram.sign(from.signer(0), message)));
+                controlAddress(from),
+                GossipDatagram.seal(from.signer(0), to.signer(0).key(), message)));
   }
 
   static IpAddress controlAddress(TestCluster cluster) {

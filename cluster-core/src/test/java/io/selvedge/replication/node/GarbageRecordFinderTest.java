@@ -12,9 +12,9 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -187,7 +187,7 @@ class GarbageRecordFinderTest {
 
   private List<ReplicationEffect> receive(RecordReplicationStateMachine node, SignedRecord record) {
     var push = new GossipMessage.Push(List.of(record.bytes()));
-    var datagram = SignedDatagram.sign(TestKeys.signer(1), push);
+    var datagram = GossipDatagram.seal(TestKeys.signer(1), TestKeys.signer(0).key(), push);
     return node.on(
         new ReplicationInputEvent.Datagram(TestRecords.address(1), datagram), NOW, random);
   }

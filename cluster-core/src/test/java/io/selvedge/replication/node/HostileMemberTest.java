@@ -22,9 +22,9 @@ import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -51,7 +51,7 @@ class HostileMemberTest {
   private final ClusterSetNetwork network =
       new ClusterSetNetwork(
           new GossipSettings(
-              Duration.ofMillis(500), 64 << 10, 1 << 20, 4_096, 4_096, STORE_BYTES, 4, 2, 1_024));
+              Duration.ofMillis(500), 64 << 10, 1 << 20, 4_096, 4_096, STORE_BYTES, 4, 1_024));
 
   @BeforeEach
   void joinClusters() {
@@ -323,7 +323,9 @@ class HostileMemberTest {
 
   @Test
   void cannotSendAsAnotherCluster() {
-    var datagram = SignedDatagram.sign(SUZHOU.signer(0), new GossipMessage.RelayFallbackNotice());
+    var datagram =
+        GossipDatagram.seal(
+            SUZHOU.signer(0), HOST.signer(0).key(), new GossipMessage.RelayFallbackNotice());
 
     var effects =
         network
@@ -366,8 +368,10 @@ class HostileMemberTest {
     var invalid =
         export(SUZHOU.signer(0), SUZHOU, service("shop", "bank", IpAddress.parse("203.0.113.7")));
     var datagram =
-        SignedDatagram.sign(
-            SUZHOU.signer(0), new GossipMessage.Push(Collections.nCopies(4, invalid.bytes())));
+        GossipDatagram.seal(
+            SUZHOU.signer(0),
+            SHANGHAI.signer(0).key(),
+            new GossipMessage.Push(Collections.nCopies(4, invalid.bytes())));
     var target = network.connector(SHANGHAI);
     target.signatureChecks = 0;
 
@@ -377,7 +381,7 @@ class HostileMemberTest {
               ClusterSetNetwork.controlAddress(SUZHOU), datagram));
     }
     assertThat(target.signatureChecks)
-        .isBetween(1, FloodLimits.CLUSTER_GOSSIP_BYTES.burst() / SignedDatagram.COST_MIN + 5);
+        .isBetween(1, FloodLimits.CLUSTER_GOSSIP_BYTES.burst() / GossipDatagram.COST_MIN + 5);
 
     network.connector(HOST).export(service(HOST, "till"), service(HOST, "cart"));
     network.run(0);
@@ -447,7 +451,9 @@ class HostileMemberTest {
     var connector = network.connector(SHANGHAI);
 
     for (var record : records) {
-      var datagram = SignedDatagram.sign(edge, new GossipMessage.Push(List.of(record.bytes())));
+      var datagram =
+          GossipDatagram.seal(
+              edge, SHANGHAI.signer(0).key(), new GossipMessage.Push(List.of(record.bytes())));
       assertThat(
               connector.on(
                   new ReplicationInputEvent.Datagram(ClusterSetNetwork.fabricAddress(1), datagram)))

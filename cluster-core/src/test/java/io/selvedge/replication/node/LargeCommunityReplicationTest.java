@@ -65,6 +65,11 @@ class LargeCommunityReplicationTest {
     public Bytes sign(Bytes bytes) {
       return Bytes.of(new byte[64]);
     }
+
+    @Override
+    public Bytes authenticate(RecordPublicKey peer, Bytes bytes) {
+      return Bytes.ofLongs(1, 1);
+    }
   }
 
   @Test
@@ -131,8 +136,12 @@ class LargeCommunityReplicationTest {
             new PeerUsage(Set.of(), Set.of()));
     assertThat(planner.next(replicas.get(1).view(), unused).onDemand().peers().size())
         .isEqualTo(MEMBERS - 1);
-    long used = usedHeap();
-    Reference.reachabilityFence(planner);
+    long used;
+    try {
+      used = usedHeap();
+    } finally {
+      Reference.reachabilityFence(planner);
+    }
     planner = null;
     long unplanned = usedHeap();
     inFlight.clear();

@@ -12,10 +12,10 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
 import io.selvedge.replication.gossip.ReplicationScopeTracker;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.index.ReplicationScopeHashSet;
@@ -27,7 +27,6 @@ import io.selvedge.replication.node.ReplicationEffect.Send;
 import io.selvedge.replication.node.ReplicationEffect.Store;
 import io.selvedge.replication.node.ReplicationEffect.ViewUpdated;
 import io.selvedge.replication.record.RecordVerifier;
-import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -36,11 +35,12 @@ import io.selvedge.testing.TestPayloads;
 import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -178,25 +178,23 @@ class RecordReplicationStateMachineTest {
   }
 
   @Test
-  void admitsOnlyDatagramsSignedByKeyGrantedForAddress() {
+  void admitsOnlyDatagramsSealedWithKeyGrantedForAddress() {
     var message = new GossipMessage.Pull(new ReplicationScope.Fabric(), List.of());
-    var genuine = SignedDatagram.sign(TestKeys.signer(2), message);
-    var wrongKey = SignedDatagram.sign(TestKeys.signer(7), message);
+    var genuine = sealed(2, message);
+    var wrongKey = sealed(7, message);
     byte[] corrupted = genuine.toArray();
-    corrupted[40] ^= 1; // This byte is part of the signature.
+    corrupted[4] ^= 1;
 
     assertThat(rejections(TestRecords.address(9), genuine))
         .contains("does not belong to a trusted node");
-    assertThat(rejections(TestRecords.address(2), wrongKey))
-        .contains("the signing key does not match");
+    assertThat(rejections(TestRecords.address(2), wrongKey)).contains("is not authenticated");
     assertThat(rejections(TestRecords.address(2), Bytes.of(corrupted)))
-        .contains("the signature is invalid");
-    assertThat(rejections(TestRecords.address(2), genuine)).doesNotContain("signing key");
+        .contains("is not authenticated");
+    assertThat(rejections(TestRecords.address(2), genuine)).doesNotContain("authenticated");
     assertThat(node.rejections())
         .containsOnly(
             Map.entry(GossipRejectionReason.NOT_A_NODE, 1L),
-            Map.entry(GossipRejectionReason.WRONG_KEY, 1L),
-            Map.entry(GossipRejectionReason.BAD_SIGNATURE, 1L),
+            Map.entry(GossipRejectionReason.WRONG_KEY, 2L),
             Map.entry(GossipRejectionReason.NOT_A_NEIGHBOUR, 1L));
   }
 
@@ -205,8 +203,10 @@ class RecordReplicationStateMachineTest {
     var notice = new GossipMessage.RelayFallbackNotice();
     assertThat(node.on(new ReplicationInputEvent.FellBackToRelay(TestRecords.node(2)), NOW, random))
         .contains(
-            new Send(TestRecords.address(2), SignedDatagram.sign(TestKeys.signer(1), notice)));
-    var theirs = SignedDatagram.sign(TestKeys.signer(2), notice);
+            new Send(
+                TestRecords.address(2),
+                GossipDatagram.seal(TestKeys.signer(1), TestKeys.signer(2).key(), notice)));
+    var theirs = sealed(2, notice);
     assertThat(
             node.on(
                 new ReplicationInputEvent.Datagram(TestRecords.address(2), theirs), NOW, random))
@@ -219,7 +219,7 @@ class RecordReplicationStateMachineTest {
     var record = publish(AUTHORITY, new ReplicationScope.Fabric(), "key:2", revocation);
     node.on(new ReplicationInputEvent.RecordsPublished(List.of(record)), NOW, random);
     var message = new GossipMessage.Pull(new ReplicationScope.Fabric(), List.of());
-    assertThat(rejections(TestRecords.address(2), SignedDatagram.sign(TestKeys.signer(2), message)))
+    assertThat(rejections(TestRecords.address(2), sealed(2, message)))
         .contains("does not belong to a trusted node");
   }
 
@@ -325,7 +325,7 @@ class RecordReplicationStateMachineTest {
             new GossipMessage.VersionListing(OTHERS, null, null, List.of()),
             new GossipMessage.BucketDigests(OTHERS, 0, 0, Bytes.ofLongs(1)),
             new GossipMessage.ScopeDigests(null, null, List.of()))) {
-      var datagram = SignedDatagram.sign(TestKeys.signer(1), request);
+      var datagram = GossipDatagram.seal(TestKeys.signer(1), TestKeys.signer(0).key(), request);
       var answers =
           connector.on(
               new ReplicationInputEvent.Datagram(TestRecords.address(1), datagram), NOW, random);
@@ -342,7 +342,7 @@ class RecordReplicationStateMachineTest {
    */
   private static boolean revealsData(Bytes datagram) {
     try {
-      var message = SignedDatagram.parse(datagram).message(new RecordVerifier());
+      var message = GossipCodec.decode(GossipDatagram.body(datagram));
       return !(message instanceof GossipMessage.Summary);
     } catch (MalformedRecordException impossible) {
       throw new AssertionError(impossible);
@@ -352,60 +352,40 @@ class RecordReplicationStateMachineTest {
   @Test
   void doesNotParseUnverifiedOrOversizedDatagram() {
     var garbage = Bytes.of(new byte[40]);
-    var signed = SignedEnvelope.sign(SignedEnvelope.Kind.GOSSIP, TestKeys.signer(2), garbage);
-    byte[] corrupted = signed.toArray();
+    var sender = TestKeys.signer(2);
+    var code =
+        sender.authenticate(
+            TestKeys.signer(1).key(), Bytes.concat(List.of(sender.key().bytes(), garbage)));
+    var prefix = Arrays.copyOf(Objects.requireNonNull(code).toArray(), GossipDatagram.OVERHEAD);
+    var authentic = Bytes.concat(List.of(Bytes.of(prefix), garbage));
+    byte[] corrupted = authentic.toArray();
     corrupted[corrupted.length - 1] ^= 1;
-    var large = Bytes.of(new byte[SignedEnvelope.SIZE_MAX]);
 
-    assertThat(rejections(TestRecords.address(2), signed)).contains("MALFORMED");
-    assertThat(rejections(TestRecords.address(2), Bytes.of(corrupted))).contains("BAD_SIGNATURE");
-    assertThat(
-            rejections(
-                TestRecords.address(2),
-                SignedEnvelope.sign(SignedEnvelope.Kind.GOSSIP, TestKeys.signer(2), large)))
+    assertThat(rejections(TestRecords.address(2), authentic)).contains("MALFORMED");
+    assertThat(rejections(TestRecords.address(2), Bytes.of(corrupted))).contains("WRONG_KEY");
+    assertThat(rejections(TestRecords.address(2), Bytes.of(new byte[SignedEnvelope.SIZE_MAX + 1])))
         .contains("the limit is " + SignedEnvelope.SIZE_MAX);
   }
 
   @Test
-  void limitsSignatureChecksPerSender() throws MalformedRecordException {
-    int[] checked = {0};
-    SignatureVerifier counting =
-        (key, bytes, signature) -> {
-          checked[0]++;
-          return true;
-        };
-    node =
-        new RecordReplicationStateMachine(
-            self(1), new IndexedRecordSet(), new RecordVersion(1, 0), counting, settings());
-    node.start(enrollment, NOW, random);
+  void limitsAuthenticationPerSender() {
     var message = new GossipMessage.Pull(new ReplicationScope.Fabric(), List.of());
-    var signed = SignedDatagram.sign(TestKeys.signer(2), message);
+    var forged = sealed(7, message);
     for (int i = 0; i < 10_000; i++) {
-      var flood = signedAs(i, signed);
-      node.on(new ReplicationInputEvent.Datagram(TestRecords.address(2), flood), NOW, random);
+      node.on(new ReplicationInputEvent.Datagram(TestRecords.address(2), forged), NOW, random);
     }
-    assertThat(checked[0]).isLessThan(2_000);
-    assertThat(node.rejections().get(GossipRejectionReason.RATE)).isEqualTo(10_000 - checked[0]);
+    long checked = node.rejections().getOrDefault(GossipRejectionReason.WRONG_KEY, 0L);
+    assertThat(checked).isBetween(1L, 2_000L);
+    assertThat(node.rejections().get(GossipRejectionReason.RATE)).isEqualTo(10_000 - checked);
 
-    int before = checked[0];
-    receive(0, message);
-    assertThat(checked[0]).as("another sender is still verified").isEqualTo(before + 1);
-
-    var later = NOW.plusSeconds(10);
-    var afterFlood =
-        new ReplicationInputEvent.Datagram(TestRecords.address(2), signedAs(-1, signed));
-    node.on(afterFlood, later, random);
-    assertThat(checked[0]).as("after the flood has stopped").isEqualTo(before + 2);
-    node.on(afterFlood, later, random);
-    assertThat(checked[0]).as("an identical datagram is not verified again").isEqualTo(before + 2);
+    assertThat(rejections(TestRecords.address(0), forged)).contains("WRONG_KEY");
+    var afterFlood = new ReplicationInputEvent.Datagram(TestRecords.address(2), forged);
+    node.on(afterFlood, NOW.plusSeconds(10), random);
+    assertThat(node.rejections()).containsEntry(GossipRejectionReason.WRONG_KEY, checked + 2);
   }
 
-  /** Returns the same datagram with a different signature. */
-  private static Bytes signedAs(int number, Bytes datagram) throws MalformedRecordException {
-    var parts = GossipCodec.decodeDatagram(datagram);
-    var signature = ByteBuffer.allocate(64).putInt(number).array();
-    return GossipCodec.encode(
-        new GossipCodec.Datagram(parts.sender(), Bytes.of(signature), parts.body()));
+  private static Bytes sealed(int sender, GossipMessage message) {
+    return GossipDatagram.seal(TestKeys.signer(sender), TestKeys.signer(1).key(), message);
   }
 
   @Test
@@ -456,7 +436,9 @@ class RecordReplicationStateMachineTest {
     for (int i = 0; i < 10 * perSecond; i++) {
       var datagram =
           new ReplicationInputEvent.Datagram(
-              TestRecords.address(2), SignedDatagram.sign(TestKeys.signer(2), message.apply(i)));
+              TestRecords.address(2),
+              GossipDatagram.seal(
+                  TestKeys.signer(2), TestKeys.signer(receiver).key(), message.apply(i)));
       var effects = node.on(datagram, NOW.plusMillis(1_000L * i / perSecond), random);
       admitted +=
           effects.stream()
@@ -511,7 +493,7 @@ class RecordReplicationStateMachineTest {
   }
 
   private void receive(int from, GossipMessage message) {
-    var datagram = SignedDatagram.sign(TestKeys.signer(from), message);
+    var datagram = sealed(from, message);
     node.on(new ReplicationInputEvent.Datagram(TestRecords.address(from), datagram), NOW, random);
   }
 

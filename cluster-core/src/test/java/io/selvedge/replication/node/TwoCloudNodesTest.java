@@ -11,9 +11,9 @@ import io.selvedge.model.Payload;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.ratelimit.FloodLimits;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRejectionReason;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.replication.record.SignedRecord;
@@ -102,7 +102,9 @@ class TwoCloudNodesTest {
     long accepted = 0;
     for (int number = 1; number <= 100 * SECONDS; number++) {
       now = now.plusMillis(10);
-      var bytes = SignedDatagram.sign(TestKeys.signer(from), push(records.apply(number)));
+      var bytes =
+          GossipDatagram.seal(
+              TestKeys.signer(from), TestKeys.signer(1 - from).key(), push(records.apply(number)));
       var effects =
           replicas
               .get(1 - from)

@@ -12,7 +12,7 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
 import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.GossipCodec;
@@ -20,13 +20,10 @@ import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import io.selvedge.wire.RecordCodec;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 class SignedRecordTest {
   private static final RecordSigner SIGNER = TestKeys.signer(1);
@@ -91,17 +88,36 @@ class SignedRecordTest {
   }
 
   @Test
-  void datagramAuthenticatesSender() throws MalformedRecordException {
+  void datagramAuthenticatesSenderAndReceiver() throws MalformedRecordException {
     var message = new GossipMessage.Push(List.of(Bytes.ofHex("01")));
-    var bytes = SignedDatagram.sign(SIGNER, message);
-    var changed = bytes.toArray();
-    changed[changed.length - 1] ^= 1;
+    var sender = TestKeys.signer(1);
+    var receiver = TestKeys.signer(2);
+    var other = TestKeys.signer(3);
+    var datagram = GossipDatagram.seal(sender, receiver.key(), message);
 
-    var datagram = SignedDatagram.parse(bytes);
+    assertThat(GossipDatagram.open(receiver, sender.key(), datagram)).isEqualTo(message);
+    assertThat(GossipDatagram.open(receiver, other.key(), datagram)).as("another sender").isNull();
+    assertThat(GossipDatagram.open(other, sender.key(), datagram)).as("another receiver").isNull();
+    assertThat(GossipDatagram.open(sender, receiver.key(), datagram)).as("a reflection").isNull();
+    for (int i = 0; i < datagram.size(); i++) {
+      var changed = datagram.toArray();
+      changed[i] ^= 1;
+      assertThat(GossipDatagram.open(receiver, sender.key(), Bytes.of(changed))).isNull();
+    }
+  }
 
-    assertThat(datagram.sender()).isEqualTo(SIGNER.key());
-    assertThat(datagram.message(verifier)).isEqualTo(message);
-    assertThat(SignedDatagram.parse(Bytes.of(changed)).message(verifier)).isNull();
+  @Test
+  void sharesSecretWithEveryValidKeyButNotWithTheNeutralPoint() throws MalformedRecordException {
+    var text = Bytes.utf8("text");
+    for (int i = 1; i < 200; i++) {
+      var peer = TestKeys.signer(i);
+      assertThat(SIGNER.authenticate(peer.key(), text))
+          .isNotNull()
+          .isEqualTo(peer.authenticate(SIGNER.key(), text));
+    }
+    var neutral = new RecordPublicKey(Bytes.ofHex("01" + "00".repeat(31)));
+    assertThat(SIGNER.authenticate(neutral, text)).isNull();
+    assertThat(GossipDatagram.open(SIGNER, neutral, Bytes.EMPTY)).isNull();
   }
 
   private boolean verifies(byte[] bytes) {
@@ -113,27 +129,23 @@ class SignedRecordTest {
   }
 
   /** A node signs the content of a message with its record key, even if it is a record's body. */
-  @ParameterizedTest
-  @EnumSource(SignedEnvelope.Kind.class)
-  void messageSignatureIsInvalidForRecord(SignedEnvelope.Kind kind)
-      throws MalformedRecordException {
+  @Test
+  void messageSignatureIsInvalidForRecord() throws MalformedRecordException {
     var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
-    var datagram = SignedEnvelope.sign(kind, SIGNER, body);
+    var datagram = SignedEnvelope.sign(SIGNER, body);
     var signature = GossipCodec.decodeDatagram(datagram).signature();
 
-    assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isEqualTo(body);
+    assertThat(SignedEnvelope.parse(datagram).open(verifier)).isEqualTo(body);
     assertThat(verifies(RecordCodec.record(body, signature).toArray())).isFalse();
     assertThat(verifies(datagram.toArray())).isFalse();
   }
 
   /** Records have no prefix, so the bytes that a message's signature covers must not be a body. */
-  @ParameterizedTest
-  @EnumSource(SignedEnvelope.Kind.class)
-  void signedBytesOfMessageAreNotRecordBody(SignedEnvelope.Kind kind)
-      throws MalformedRecordException {
+  @Test
+  void signedBytesOfMessageAreNotRecordBody() throws MalformedRecordException {
     var body = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT).body();
     var forged = new ArrayList<Bytes>();
-    SignedEnvelope.parse(kind, SignedEnvelope.sign(kind, SIGNER, body))
+    SignedEnvelope.parse(SignedEnvelope.sign(SIGNER, body))
         .open((_, signed, signature) -> forged.add(RecordCodec.record(signed, signature)));
 
     assertThat(forged).hasSize(1);
@@ -141,21 +153,13 @@ class SignedRecordTest {
         .isInstanceOf(MalformedRecordException.class);
   }
 
-  @ParameterizedTest
-  @EnumSource(SignedEnvelope.Kind.class)
-  void messageRejectsSignaturesForOtherPurposes(SignedEnvelope.Kind kind)
-      throws MalformedRecordException {
+  @Test
+  void messageRejectsSignatureOfRecord() throws MalformedRecordException {
     var record = SIGNER.sign(EDGE1, FABRIC, VERSION, ENDPOINT);
-    var datagrams = new ArrayList<Bytes>();
-    datagrams.add(
+    var datagram =
         GossipCodec.encode(
-            new GossipCodec.Datagram(SIGNER.key(), record.signature(), record.body())));
-    for (var other : EnumSet.complementOf(EnumSet.of(kind))) {
-      datagrams.add(SignedEnvelope.sign(other, SIGNER, record.body()));
-    }
+            new GossipCodec.Datagram(SIGNER.key(), record.signature(), record.body()));
 
-    for (var datagram : datagrams) {
-      assertThat(SignedEnvelope.parse(kind, datagram).open(verifier)).isNull();
-    }
+    assertThat(SignedEnvelope.parse(datagram).open(verifier)).isNull();
   }
 }

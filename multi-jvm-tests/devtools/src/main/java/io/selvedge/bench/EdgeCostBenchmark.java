@@ -54,7 +54,8 @@ record EdgeCostBenchmark(ProgressPrinter progress) implements Benchmark {
 
   @Override
   public List<BenchmarkMeasurement> measure(GitCheckout build) {
-    return new FleetBenchmark(1, SITES, ONLINE, SITES, progress).inLab(build, this::measureIn);
+    return new FleetBenchmark(1, SITES, ONLINE, SITES, PERIOD, progress)
+        .inLab(build, this::measureIn);
   }
 
   private List<BenchmarkMeasurement> measureIn(Lab lab) throws IOException {

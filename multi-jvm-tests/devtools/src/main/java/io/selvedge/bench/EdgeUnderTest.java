@@ -7,6 +7,7 @@ import io.selvedge.driver.nft.NftTableName;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceRecordSplitter;
@@ -14,7 +15,7 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.store.FileRecordStore;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
@@ -56,6 +57,7 @@ final class EdgeUnderTest implements AutoCloseable {
   private final Lab lab;
   private final Signer authority;
   private final NodeIdentity connector;
+  private final RecordPublicKey edgeKey;
   private final NodeSettings settings;
   private final DatagramChannel socket;
   private final NftCommitCounter commits;
@@ -72,6 +74,7 @@ final class EdgeUnderTest implements AutoCloseable {
         RecordSigningKeyFile.read(
             nodes.resolve("cloud1/authority/authority.key"), "the lab has no authority");
     this.connector = NodeIdentity.load(nodes.resolve("cloud1/enrollment"));
+    this.edgeKey = NodeIdentity.load(nodes.resolve(EDGE, "enrollment")).signer().key();
     this.cluster = connector.subject().cluster();
     this.settings = NodeSettings.load(nodes.resolve(EDGE, "node.conf"));
     this.socket =
@@ -170,8 +173,8 @@ final class EdgeUnderTest implements AutoCloseable {
 
   double sendUpdate(ServiceSpec spec) {
     var datagram =
-        SignedDatagram.sign(
-            connector.signer(), new GossipMessage.Push(List.of(sign(spec).bytes())));
+        GossipDatagram.seal(
+            connector.signer(), edgeKey, new GossipMessage.Push(List.of(sign(spec).bytes())));
     double seconds =
         commits.untilNext(() -> {
           try {

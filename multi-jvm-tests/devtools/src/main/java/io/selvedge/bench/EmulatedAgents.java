@@ -8,9 +8,10 @@ import io.selvedge.lab.Netns;
 import io.selvedge.model.ActiveConnectors;
 import io.selvedge.model.AuditEventCause;
 import io.selvedge.model.Bytes;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Payload;
-import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.model.RecordVersion;
@@ -23,17 +24,17 @@ import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.plan.ConnectorRanker;
+import io.selvedge.ratelimit.RecordQuota;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipRateLimitTier;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipStateMachine;
 import io.selvedge.replication.index.IndexedRecordSet;
-import io.selvedge.replication.node.RecordReplicationStateMachine;
-import io.selvedge.replication.node.ReplicationEffect;
-import io.selvedge.replication.node.ReplicationInputEvent;
 import io.selvedge.replication.record.RecordSigner;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.replication.trust.ReplicationSubscriptions;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.report.AuditReportOutbox;
 import io.selvedge.report.OutboxSettings;
@@ -58,10 +59,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.FutureTask;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -69,104 +76,177 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the gossip and the reports of many edges on one thread, as kubemark does for kubelets. Each
- * edge has a real {@link RecordReplicationStateMachine} and {@link AuditReportOutbox}, and sockets
- * at its fabric address. It has no disk, no drivers and no Akka cluster member, and reaches only
- * its connectors.
+ * edge has a real {@link GossipStateMachine} and {@link AuditReportOutbox}, and sockets at its
+ * fabric address. It has no disk, no drivers and no Akka cluster member, and reaches only its
+ * connectors. The edges share their record bodies, and do not verify or decode them.
  */
 final class EmulatedAgents implements AutoCloseable {
   private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(10);
-  private static final Payload ENDPOINT =
-      new Payload.Endpoint(
-          List.of(IpAddress.parse("192.168.77.2")), 500, Payload.Endpoint.CAPABILITY);
+
+  /** One in this many edges starts without the Services, and has to download them. */
+  private static final int NEW_EDGE_EVERY = 25;
 
   private final List<Agent> agents = new ArrayList<>();
   private final Selector selector = Selector.open();
   private final RandomGenerator random = new SplittableRandom(1);
   private final RecordVerifier verifier = new RecordVerifier();
-
-  /** Many edges receive the same record, which is verified only once. */
-  private final Map<Bytes, Boolean> verified = new HashMap<>();
-
+  private final Map<Bytes, SignedRecord> byBytes = new HashMap<>();
+  private final Map<Bytes, SignedRecord> byHash = new HashMap<>();
+  private final Set<Agent> offline = new HashSet<>();
+  private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final NodeIdentity connector;
   private final NodeSettings settings;
-  private final Set<IpAddress> cloud = new HashSet<>();
+  private final TrustedFabricView view;
   private final FutureTask<Void> loop = new FutureTask<>(this::run);
+  private long sequence = 1;
   private volatile boolean closed;
-  private volatile boolean reportsDue;
-  private volatile int served;
 
-  private record Agent(
-      RecordSubjectId connector,
-      RecordSigner signer,
-      RecordReplicationStateMachine replica,
-      AuditReportOutbox outbox,
-      DatagramChannel gossip,
-      DatagramChannel reports) {}
+  /** One edge. */
+  private final class Agent {
+    final RecordSubjectId node;
+    final RecordSigner signer;
+    final List<RecordSubjectId> connectors;
+    final GossipStateMachine replica;
+    final DatagramChannel gossip;
+    final DatagramChannel reports;
+    final AuditReportOutbox outbox =
+        AuditReportOutbox.of(
+            List.of(),
+            false,
+            Instant.now(),
+            random.nextLong(),
+            OutboxSettings.DEFAULT.with(1 << 20, GossipRateLimitTier.EDGE));
 
-  /** Starts the edges with the records that they would have after a short outage. */
+    /** The online peers whose public address has not arrived yet. */
+    final Set<RecordSubjectId> awaited = new HashSet<>();
+
+    Agent(SyntheticNodes.PrivateKeys key, Netns host) throws IOException {
+      node = Objects.requireNonNull(view.writerOf(key.record().recordKey()));
+      signer = new RecordSigner(key.record().privateKey(), key.record().recordKey());
+      connectors = ConnectorRanker.forReaching(node, view);
+      replica =
+          new GossipStateMachine(
+              Set.of(),
+              new IndexedRecordSet(byHash::get),
+              EmulatedAgents.this::parse,
+              _ -> true,
+              GossipSettings.DEFAULT);
+      gossip = open(host, grant(node).fabricAddress(), settings.controlPort());
+      reports = open(host, grant(node).fabricAddress(), settings.gatewayPort());
+      gossip.register(selector, SelectionKey.OP_READ, this);
+      reports.register(selector, SelectionKey.OP_READ, this);
+    }
+  }
+
+  /** Creates the edges with the records of the authority, but without those of any edge. */
   EmulatedAgents(
-      Path connectorFiles,
-      EmulatedTunnels tunnels,
-      List<SyntheticNodes.PrivateKeys> keys,
-      TrustedFabricView granted)
+      Path connectorFiles, EmulatedTunnels tunnels, List<SyntheticNodes.PrivateKeys> keys)
       throws IOException {
     connector = NodeIdentity.load(connectorFiles.resolve("enrollment"));
     settings = NodeSettings.load(connectorFiles.resolve("node.conf"));
-    var stored = publishOwnRecords(connectorFiles, tunnels, keys, granted);
-    stored
-        .view()
-        .cloudGrants()
-        .values()
-        .forEach(grant -> cloud.add(grant.payload().fabricAddress()));
+    var stored =
+        EmulatedTunnels.StoredRecords.of(
+            connectorFiles,
+            FileRecordStore.peek(connectorFiles.resolve("data/records"), _ -> true));
+    view = stored.view();
+    stored.records().forEach(this::share);
     var byScope = stored.records().stream().collect(Collectors.groupingBy(SignedRecord::scope));
     for (var key : keys) {
-      var node = Objects.requireNonNull(stored.view().writerOf(key.record().recordKey()));
-      var address = EmulatedTunnels.grantOf(key, stored.view()).fabricAddress();
-      var host = tunnels.sites().get(agents.size() / EmulatedSite.EDGES).host();
-      var signer = new RecordSigner(key.record().privateKey(), key.record().recordKey());
-      var replica =
-          new RecordReplicationStateMachine(
-              new RecordReplicationStateMachine.Identity(node, signer, connector.root()),
-              new IndexedRecordSet(),
-              new RecordVersion(1, 0),
-              this::verify,
-              GossipSettings.DEFAULT);
-      var connectors = ConnectorRanker.forReaching(node, stored.view());
-      var enrollment =
-          stored.view().subscriptions(node).scopes().stream()
-              .flatMap(scope -> byScope.getOrDefault(scope, List.of()).stream())
-              .toList();
-      replica.start(enrollment, Instant.now(), random);
-      var outbox =
-          AuditReportOutbox.of(
-              List.of(),
-              false,
-              Instant.now(),
-              random.nextLong(),
-              OutboxSettings.DEFAULT.with(1 << 20, GossipRateLimitTier.EDGE));
-      var agent =
-          new Agent(
-              connectors.getFirst(),
-              signer,
-              replica,
-              outbox,
-              open(host, address, settings.controlPort()),
-              open(host, address, settings.gatewayPort()));
-      agent.gossip().register(selector, SelectionKey.OP_READ, agent);
-      agent.reports().register(selector, SelectionKey.OP_READ, agent);
-      replica.on(
-          new ReplicationInputEvent.ReachablePeersChanged(new TreeSet<>(connectors)),
-          Instant.now(),
-          random);
-      agents.add(agent);
+      agents.add(new Agent(key, tunnels.sites().get(agents.size() / EmulatedSite.EDGES).host()));
+    }
+    var online = agents.stream().map(agent -> agent.node).collect(Collectors.toSet());
+    for (int i = 0; i < agents.size(); i++) {
+      var agent = agents.get(i);
+      var scopes = new TreeSet<>(view.subscriptions(agent.node).scopes());
+      scopes.add(new ReplicationScope.OfNamespace(grant(agent.node).site()));
+      for (var scope : scopes) {
+        if (!scope.isServiceShard() || i % NEW_EDGE_EVERY != 0) {
+          byScope.getOrDefault(scope, List.of()).forEach(agent.replica.records()::merge);
+        }
+        if (scope instanceof ReplicationScope.OfNode(var peer) && online.contains(peer)) {
+          agent.awaited.add(peer);
+        }
+      }
+      gossip(agent, new GossipStateMachine.QuotasChanged(_ -> RecordQuota.AUTHORITY));
+      gossip(
+          agent, new GossipStateMachine.SubscriptionsChanged(ReplicationSubscriptions.of(scopes)));
     }
     Thread.ofPlatform().daemon().name("emulated-agents").start(loop);
   }
 
+  private NodeGrant grant(RecordSubjectId node) {
+    return Objects.requireNonNull(view.nodeGrant(node));
+  }
+
+  private SignedRecord parse(Bytes bytes) throws MalformedRecordException {
+    var known = byBytes.get(bytes);
+    return known == null ? share(SignedRecord.parse(bytes)) : known;
+  }
+
+  private SignedRecord share(SignedRecord record) {
+    byBytes.put(record.bytes(), record);
+    byHash.put(record.hash(), record);
+    return record;
+  }
+
+  /** Connects the edges in a range. They publish a new address and report their tunnels. */
+  void start(int first, int count) {
+    call(() -> {
+      for (var agent : agents.subList(first, first + count)) {
+        offline.remove(agent);
+        var live = new TreeMap<RecordSubjectId, GossipStateMachine.NeighbourInfo>();
+        agent.connectors.forEach(each ->
+            live.put(
+                each,
+                new GossipStateMachine.NeighbourInfo(
+                    "cloud", GossipRateLimitTier.of(grant(each)))));
+        gossip(agent, new GossipStateMachine.NeighboursChanged("", GossipRateLimitTier.EDGE, live));
+        var own = ownRecords(agent.node, agent.signer, agent.connectors, sequence += 2);
+        own.forEach(this::share);
+        gossip(agent, new GossipStateMachine.RecordsPublished(own));
+        reportOutage(agent);
+      }
+      return count;
+    });
+  }
+
+  /** Makes the edges in a range ignore all datagrams until they {@link #start} again. */
+  void stop(int first, int count) {
+    call(() -> offline.addAll(agents.subList(first, first + count)));
+  }
+
+  /** Runs a task on the thread of the edges. */
+  private <T> T call(Supplier<T> task) {
+    var result = CompletableFuture.supplyAsync(task, tasks::add);
+    selector.wakeup();
+    Await.require(
+        Duration.ofMinutes(2), "the emulated edges hang", () -> result.isDone() || loop.isDone());
+    if (!result.isDone()) {
+      throw new LabException("the emulated edges have failed", loop.exceptionNow());
+    }
+    return result.join();
+  }
+
+  private static List<SignedRecord> ownRecords(
+      RecordSubjectId node, RecordSigner signer, List<RecordSubjectId> connectors, long sequence) {
+    var address = Cidr.parse("192.168.77.0/24").address(2 + (int) (sequence % 250));
+    var own =
+        List.of(
+            new Payload.Endpoint(List.of(address), 500, Payload.Endpoint.CAPABILITY),
+            new ActiveConnectors(connectors));
+    return IntStream.range(0, connectors.size())
+        .mapToObj(index ->
+            signer.sign(
+                node,
+                new ReplicationScope.OfNode(node),
+                new RecordVersion(1, sequence + index),
+                own.get(index)))
+        .toList();
+  }
+
   /**
    * Sends each edge's own records to the connector, and returns its records once the connectors
-   * have added the edges' public addresses. This replaces the installation of a real fleet, which
-   * takes weeks.
+   * have added the edges' public addresses. The edges then need no agents.
    */
   static EmulatedTunnels.StoredRecords publishOwnRecords(
       Path connectorFiles,
@@ -192,19 +272,11 @@ final class EmulatedAgents implements AutoCloseable {
         if (observations.getOrDefault(node, 0L) < connectors.size()) {
           missing++;
           var signer = new RecordSigner(key.privateKey(), key.recordKey());
-          var own =
-              List.of(ENDPOINT, new ActiveConnectors(connectors)).subList(0, connectors.size());
+          var target = Objects.requireNonNull(view.nodeGrant(connectors.getFirst()));
           var push =
               new GossipMessage.Push(
-                  IntStream.range(0, own.size())
-                      .mapToObj(index ->
-                          signer
-                              .sign(
-                                  node,
-                                  new ReplicationScope.OfNode(node),
-                                  new RecordVersion(1, 1 + index),
-                                  own.get(index))
-                              .bytes())
+                  ownRecords(node, signer, connectors, 1).stream()
+                      .map(SignedRecord::bytes)
                       .toList());
           try (var channel =
               open(
@@ -213,9 +285,9 @@ final class EmulatedAgents implements AutoCloseable {
                   settings.controlPort())) {
             send(
                 channel,
-                Objects.requireNonNull(view.grant(connectors.getFirst())).payload().fabricAddress(),
+                target.fabricAddress(),
                 settings.controlPort(),
-                SignedDatagram.sign(signer, push));
+                GossipDatagram.seal(signer, target.recordKey(), push));
           }
           Await.sleep(Duration.ofMillis(3));
         }
@@ -239,25 +311,26 @@ final class EmulatedAgents implements AutoCloseable {
     return channel;
   }
 
-  private boolean verify(RecordPublicKey key, Bytes bytes, Bytes signature) {
-    return verified.computeIfAbsent(signature, _ -> verifier.verify(key, bytes, signature));
-  }
-
   /** Makes each edge report that its tunnel was lost and established again. */
   void reportOutage() {
-    reportsDue = true;
-    Await.require(
-        Duration.ofMinutes(1), "the emulated edges did not queue their reports", () -> !reportsDue);
+    call(() -> {
+      agents.forEach(EmulatedAgents::reportOutage);
+      return agents.size();
+    });
   }
 
-  /**
-   * Returns the number of edges whose records are in sync and whose reports are all acknowledged.
-   */
-  int served() {
-    if (loop.isDone()) {
-      throw new LabException("the emulated edges have failed", loop.exceptionNow());
-    }
-    return served;
+  /** Returns the number of edges whose records are in sync. */
+  long inSync() {
+    return count(agent -> agent.awaited.isEmpty() && agent.replica.isInSync());
+  }
+
+  /** Returns the number of edges that are in sync and whose reports are all acknowledged. */
+  long served() {
+    return count(agent -> agent.replica.isInSync() && agent.outbox.status().depth() == 0);
+  }
+
+  private long count(Predicate<Agent> condition) {
+    return call(() -> agents.stream().filter(condition).count());
   }
 
   private @Nullable Void run() throws IOException {
@@ -266,6 +339,9 @@ final class EmulatedAgents implements AutoCloseable {
     long due = System.nanoTime();
     for (int next = 0; !closed; ) {
       selector.select(Math.max(1, (due - System.nanoTime()) / 1_000_000));
+      for (var task = tasks.poll(); task != null; task = tasks.poll()) {
+        task.run();
+      }
       for (var key : selector.selectedKeys()) {
         var channel = (DatagramChannel) key.channel();
         while (channel.receive(buffer.clear()) instanceof InetSocketAddress from) {
@@ -281,83 +357,75 @@ final class EmulatedAgents implements AutoCloseable {
       // skipped.
       due = Math.max(due, System.nanoTime() - tickNanos * agents.size());
       for (long now = System.nanoTime(); due < now; due += tickNanos) {
-        gossip(agents.get(next), new ReplicationInputEvent.Tick());
-        sendReports(agents.get(next));
-        next = (next + 1) % agents.size();
-        if (next == 0) {
-          endRound();
+        if (!offline.contains(agents.get(next))) {
+          gossip(agents.get(next), new GossipStateMachine.Tick());
+          sendReports(agents.get(next));
         }
+        next = (next + 1) % agents.size();
       }
     }
     return null;
   }
 
-  private void endRound() {
-    boolean reporting = reportsDue;
-    for (var agent : reporting ? agents : List.<Agent>of()) {
-      agent
-          .outbox()
-          .add(
-              new Report.Tunnel(
-                  agent.connector(),
-                  TunnelStage.LOST,
-                  PathKind.NONE,
-                  AuditEventCause.of("no path is healthy")),
-              Instant.now());
-      agent
-          .outbox()
-          .add(
-              new Report.Tunnel(
-                  agent.connector(),
-                  TunnelStage.ESTABLISHED,
-                  PathKind.DIRECT,
-                  AuditEventCause.of("the direct path is healthy")),
-              Instant.now());
-    }
-    served =
-        (int)
-            agents.stream()
-                .filter(agent -> agent.replica().isInSync() && agent.outbox().status().depth() == 0)
-                .count();
-    if (reporting) {
-      reportsDue = false;
-    }
+  private static void reportOutage(Agent agent) {
+    var connector = agent.connectors.getFirst();
+    agent.outbox.add(
+        new Report.Tunnel(
+            connector, TunnelStage.LOST, PathKind.NONE, AuditEventCause.of("no path is healthy")),
+        Instant.now());
+    agent.outbox.add(
+        new Report.Tunnel(
+            connector,
+            TunnelStage.ESTABLISHED,
+            PathKind.DIRECT,
+            AuditEventCause.of("the direct path is healthy")),
+        Instant.now());
   }
 
   private void receive(Agent agent, DatagramChannel channel, IpAddress from, Bytes datagram) {
-    if (channel.equals(agent.gossip())) {
-      gossip(agent, new ReplicationInputEvent.Datagram(from, datagram));
+    var sender = view.nodeAt(from);
+    if (sender == null || offline.contains(agent)) {
       return;
     }
     try {
-      var body = SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram).open(verifier);
+      if (channel.equals(agent.gossip)) {
+        var message = GossipDatagram.open(agent.signer, grant(sender).recordKey(), datagram);
+        gossip(
+            agent, new GossipStateMachine.MessageReceived(sender, Objects.requireNonNull(message)));
+        return;
+      }
+      var body = SignedEnvelope.parse(datagram).open(verifier);
       if (body != null
           && ReportMessageCodec.decode(body) instanceof ReportMessage.FromGateway reply) {
-        agent.outbox().received(reply, MonotonicClock.nowMillis());
+        agent.outbox.received(reply, MonotonicClock.nowMillis());
         sendReports(agent);
       }
     } catch (MalformedRecordException malformed) {
-      throw new LabException("the connector sent a malformed acknowledgement", malformed);
+      throw new LabException("the connector sent a malformed datagram", malformed);
     }
   }
 
-  private void gossip(Agent agent, ReplicationInputEvent input) {
-    for (var effect : agent.replica().on(input, Instant.now(), random)) {
-      if (effect instanceof ReplicationEffect.Send(var to, var datagram) && cloud.contains(to)) {
-        send(agent.gossip(), to, settings.controlPort(), datagram);
+  private void gossip(Agent agent, GossipStateMachine.Input input) {
+    for (var effect : agent.replica.on(input, Instant.now(), random)) {
+      if (effect instanceof GossipStateMachine.Send(var to, var message)) {
+        var datagram = GossipDatagram.seal(agent.signer, grant(to).recordKey(), message);
+        send(agent.gossip, grant(to).fabricAddress(), settings.controlPort(), datagram);
+      } else if (effect instanceof GossipStateMachine.RecordsStored(var records)) {
+        EmulatedTunnels.ofType(records, RecordType.OBSERVATION)
+            .forEach(record -> agent.awaited.remove(record.subject()));
       }
     }
+    agent.replica.records().evictBodies();
   }
 
   private void sendReports(Agent agent) {
-    agent.outbox().written();
-    for (var message : agent.outbox().due(MonotonicClock.nowMillis())) {
+    agent.outbox.written();
+    for (var message : agent.outbox.due(MonotonicClock.nowMillis())) {
       send(
-          agent.reports(),
+          agent.reports,
           connector.grant().fabricAddress(),
           settings.gatewayPort(),
-          SignedEnvelope.sign(
-              SignedEnvelope.Kind.REPORTS, agent.signer(), ReportMessageCodec.encode(message)));
+          SignedEnvelope.sign(agent.signer, ReportMessageCodec.encode(message)));
     }
   }
 
@@ -376,8 +444,8 @@ final class EmulatedAgents implements AutoCloseable {
     Await.require(Duration.ofMinutes(1), "the emulated edges did not stop", loop::isDone);
     selector.close();
     for (var agent : agents) {
-      agent.gossip().close();
-      agent.reports().close();
+      agent.gossip.close();
+      agent.reports.close();
     }
   }
 }

@@ -11,6 +11,7 @@ import io.selvedge.lab.Lab;
 import io.selvedge.lab.Netns;
 import io.selvedge.lab.ProcessRunner;
 import io.selvedge.model.IpAddress;
+import io.selvedge.paths.IkeSa;
 import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.Connection;
@@ -21,6 +22,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,8 +91,36 @@ final class EmulatedSite implements AutoCloseable {
     daemon = new CharonIpsecBackend(charon, keys);
   }
 
+  /** Returns the number of tunnels. */
+  int size() {
+    return connections.size();
+  }
+
   Netns host() {
     return host;
+  }
+
+  /**
+   * Makes the addresses of some edges stop or resume sending, as when their site loses power. Edges
+   * that return have lost their tunnels, and need a call of {@link #connect}.
+   *
+   * @param edges the names of the edges
+   */
+  void setOnline(Set<String> edges, boolean online) throws IOException {
+    var own = connections.stream().filter(each -> edges.contains(each.localId())).toList();
+    var names = own.stream().map(Connection::name).toList();
+    for (var sa : online ? daemon.listSas() : List.<IkeSa>of()) {
+      if (names.contains(sa.connection())) {
+        daemon.terminate(sa.id());
+      }
+    }
+    host.ip(
+        own.stream()
+            .flatMap(each -> each.localSelectors().stream())
+            .distinct()
+            .map(cidr ->
+                "rule %s from %s priority 1 blackhole".formatted(online ? "del" : "add", cidr))
+            .toList());
   }
 
   /** Starts a new IKE daemon without any tunnels, and loads the keys and connections into it. */

@@ -16,7 +16,7 @@ import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.policy.PolicyRecordPacker;
 import io.selvedge.replication.record.Signer;
 import io.selvedge.wire.GossipMessage;
@@ -66,7 +66,7 @@ final class FakePolicyPublisher implements AutoCloseable {
   private final DatagramChannel socket;
   private final int controlPort;
   private final PolicyRecordPacker packer = new PolicyRecordPacker();
-  private final Map<String, RecordSubjectId> subjects = new HashMap<>();
+  private final Map<String, NodeIdentity> identities = new HashMap<>();
   private final Map<String, Map<String, PodIdentity>> publishedPods = new HashMap<>();
   private final Map<String, PolicySnapshotIndex> indexes = new HashMap<>();
   private Map<String, PolicySnapshotBucket> published = Map.of();
@@ -80,7 +80,7 @@ final class FakePolicyPublisher implements AutoCloseable {
     this.connector = NodeIdentity.load(file(CONNECTOR, "enrollment"));
     this.controlPort = NodeSettings.load(file(CONNECTOR, "node.conf")).controlPort();
     for (var node : lab.topology().nodeNames()) {
-      subjects.put(node, NodeIdentity.load(file(node, "enrollment")).subject());
+      identities.put(node, NodeIdentity.load(file(node, "enrollment")));
     }
     this.socket = lab.netns(CONNECTOR).inside(() -> DatagramChannel.open().bind(at(CONNECTOR, 0)));
   }
@@ -92,9 +92,11 @@ final class FakePolicyPublisher implements AutoCloseable {
     var records = new ArrayList<>(changedPods(intent, CONNECTOR));
     edges.forEach(edge -> records.addAll(changedPods(intent, edge)));
     records.addAll(changedSnapshot(intent));
-    for (var datagram : datagrams(records)) {
-      pauseFor(List.of(datagram));
-      edges.forEach(edge -> send(datagram, edge));
+    for (var edge : edges) {
+      for (var datagram : datagrams(records, edge)) {
+        pauseFor(List.of(datagram));
+        send(datagram, edge);
+      }
     }
   }
 
@@ -109,13 +111,13 @@ final class FakePolicyPublisher implements AutoCloseable {
   Runnable prepareChange(PolicyIntent intent, String edge) {
     var records = new ArrayList<>(changedSnapshot(intent));
     records.addAll(changedPods(intent, edge));
-    var datagrams = datagrams(records);
+    var datagrams = datagrams(records, edge);
     pauseFor(datagrams);
     return () -> datagrams.forEach(datagram -> send(datagram, edge));
   }
 
   private static void pauseFor(List<Bytes> datagrams) {
-    long bytes = datagrams.stream().mapToLong(each -> SignedDatagram.cost(each.size())).sum();
+    long bytes = datagrams.stream().mapToLong(each -> GossipDatagram.cost(each.size())).sum();
     long nanos = Math.max(MIN_PAUSE.toNanos(), bytes * 1_000_000_000 / BYTES_PER_SECOND);
     long end = System.nanoTime() + nanos;
     while (end - System.nanoTime() > 0) {
@@ -128,7 +130,7 @@ final class FakePolicyPublisher implements AutoCloseable {
     if (Objects.equals(publishedPods.put(name, pods), pods)) {
       return List.of();
     }
-    var node = Objects.requireNonNull(subjects.get(name));
+    var node = Objects.requireNonNull(identities.get(name)).subject();
     return PolicyRecordPacker.nodePods(pods, FakePolicyPublisher::fail).stream()
         .map(part -> sign(part.subject(node), new ReplicationScope.OfNode(node), part))
         .toList();
@@ -157,7 +159,8 @@ final class FakePolicyPublisher implements AutoCloseable {
     return authority.sign(subject, scope, new RecordVersion(1, ++sequence), payload).bytes();
   }
 
-  private List<Bytes> datagrams(List<Bytes> records) {
+  private List<Bytes> datagrams(List<Bytes> records, String edge) {
+    var key = Objects.requireNonNull(identities.get(edge)).signer().key();
     var batches = new ArrayList<List<Bytes>>();
     int size = 0;
     for (var record : records) {
@@ -169,7 +172,7 @@ final class FakePolicyPublisher implements AutoCloseable {
       size += record.size();
     }
     return batches.stream()
-        .map(batch -> SignedDatagram.sign(connector.signer(), new GossipMessage.Push(batch)))
+        .map(batch -> GossipDatagram.seal(connector.signer(), key, new GossipMessage.Push(batch)))
         .toList();
   }
 

@@ -3,10 +3,12 @@
 package io.selvedge.bench;
 
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.cli.support.DurationArgument;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.lab.ProgressPrinter;
 import io.selvedge.model.EnumNames;
 import io.selvedge.model.ImmutableCopies;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -16,7 +18,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "fleet",
     description =
-        "Measure real connectors with thousands of emulated edges: the time of a change, idle CPU"
+        "Measure real connectors with thousands of emulated edges: the time of a change, CPU"
             + " time, memory and recovery. Then measure what an edge pays in a busy fleet.",
     footer = "  selvedge bench fleet --edges 3000 --connected 500")
 final class FleetBenchCommand extends AbstractBenchCommand {
@@ -46,6 +48,13 @@ final class FleetBenchCommand extends AbstractBenchCommand {
       paramLabel = "N",
       description = "Number of connectors (default: ${DEFAULT-VALUE}).")
   private int connectors = 1;
+
+  @Option(
+      names = "--busy-for",
+      paramLabel = "DURATION",
+      converter = DurationArgument.TimeoutConverter.class,
+      description = "Time for which the busy connector is measured (default: 2m).")
+  private Duration busyTime = Duration.ofMinutes(2);
 
   @Option(
       names = "--only",
@@ -82,7 +91,7 @@ final class FleetBenchCommand extends AbstractBenchCommand {
           "--edges must be from 1 to %d, --connected from 1 to %d, --connectors from 1 to 16, and --community at least 1"
               .formatted(MAX_EDGES, maxConnected));
     }
-    var connector = new FleetBenchmark(connectors, edges, connected, community, progress);
+    var connector = new FleetBenchmark(connectors, edges, connected, community, busyTime, progress);
     return build ->
         ImmutableCopies.concat(
             only == Measured.EDGE ? List.of() : connector.measure(build),

@@ -132,6 +132,11 @@ public final class GitCheckout implements AutoCloseable {
   /** Starts the benchmark lab from the given manifests, measures it and removes it. */
   List<BenchmarkMeasurement> measureLab(
       Path manifests, ProgressPrinter progress, LabMeasurement measurement, String... options) {
+    if (LabLifecycleManager.isUp(LAB)) {
+      throw new LabException(
+          "another benchmark is running; wait for it, or run 'selvedge lab down --lab %s'"
+              .formatted(LAB));
+    }
     try {
       lab(
           Stream.concat(Stream.of("up", "-f", manifests.toString()), Stream.of(options))

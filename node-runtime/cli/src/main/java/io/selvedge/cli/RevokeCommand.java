@@ -14,18 +14,24 @@ import io.selvedge.cli.support.DryRunOption;
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.enrollment.NodeEnrollmentAdmin;
 import io.selvedge.enrollment.NodeInventory;
+import io.selvedge.model.Bytes;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordPublicKey;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordType;
 import io.selvedge.node.RevocationReceiver;
 import io.selvedge.replication.record.SignedRecord;
+import io.selvedge.wire.MalformedRecordException;
+import io.selvedge.wire.RecordCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -82,9 +88,10 @@ final class RevokeCommand extends CliCommand {
       return LocalRevokeCommand.apply(from, node.socket(), prompt, dryRun, out());
     }
     var enrollment = node.enrollment();
-    var records = node.runningAuthority().storedRecords();
-    var target = findNode(enrollment, records);
+    var grants = grantsOf(nameOrKey);
+    var target = findNode(enrollment, grants);
     var name = target.name();
+    var known = name.equals(nameOrKey) ? grants : grantsOf(name);
     if (name.equals(node.settings().name())) {
       throw CommandException.usage(
           ("cannot revoke %s: it is this host, which runs the authority."
@@ -93,13 +100,13 @@ final class RevokeCommand extends CliCommand {
               .formatted(name));
     }
     if (prepare != null) {
-      return prepare(prepare, enrollment, records, name);
+      return prepare(prepare, enrollment, known, name);
     }
     if (dryRun.isSet()) {
       return dryRun.report(out(), "would permanently revoke the keys and invitations of " + name);
     }
     prompt.confirm("permanently revoke the keys of " + name);
-    var key = enrollment.revoke(name, revoked -> publishNow(enrollment, records, name, revoked));
+    var key = enrollment.revoke(name, revoked -> publishNow(enrollment, known, name, revoked));
     if (key == null) {
       return done(
           "%s has no valid keys to revoke; any pending invitation was canceled".formatted(name),
@@ -129,10 +136,13 @@ final class RevokeCommand extends CliCommand {
   }
 
   private int prepare(
-      Path file, NodeEnrollmentAdmin enrollment, List<SignedRecord> records, String name)
+      Path file,
+      NodeEnrollmentAdmin enrollment,
+      Map<RecordSubjectId, NodeGrant> grants,
+      String name)
       throws IOException {
     var keys = enrollment.authority().registrationStore().of(name).validKeys();
-    var revocation = keys == null ? null : sign(enrollment, records, name, keys.recordKey());
+    var revocation = keys == null ? null : sign(enrollment, grants, name, keys.recordKey());
     if (revocation == null) {
       throw CommandException.notFound(
           "%s has no valid keys; let it join, and then prepare its revocation".formatted(name));
@@ -157,14 +167,18 @@ final class RevokeCommand extends CliCommand {
   }
 
   /** Returns the revocation of a key, or null if the key has no grant. */
-  private static @Nullable SignedRecord sign(
-      NodeEnrollmentAdmin enrollment, List<SignedRecord> records, String name, RecordPublicKey key)
+  private @Nullable SignedRecord sign(
+      NodeEnrollmentAdmin enrollment,
+      Map<RecordSubjectId, NodeGrant> grants,
+      String name,
+      RecordPublicKey key)
       throws IOException {
-    for (var record : records) {
-      var grant = grantIn(record);
-      if (grant != null && grant.name().equals(name) && grant.recordKey().equals(key)) {
+    // The agent may not have applied a new grant yet.
+    boolean isCurrent = grants.values().stream().anyMatch(each -> each.recordKey().equals(key));
+    for (var grant : (isCurrent ? grants : storedGrantsOf(name)).entrySet()) {
+      if (grant.getValue().recordKey().equals(key)) {
         return OfflineRevocationSigner.sign(
-            enrollment.authority().signer(), record.subject(), grant);
+            enrollment.authority().signer(), grant.getKey(), grant.getValue());
       }
     }
     return null;
@@ -176,11 +190,11 @@ final class RevokeCommand extends CliCommand {
    */
   private void publishNow(
       NodeEnrollmentAdmin enrollment,
-      List<SignedRecord> records,
+      Map<RecordSubjectId, NodeGrant> grants,
       String name,
       RecordPublicKey key) {
     try {
-      var revocation = sign(enrollment, records, name, key);
+      var revocation = sign(enrollment, grants, name, key);
       if (revocation != null) {
         var _ =
             NodeSocketClient.line(node.settings().socket(), RevocationReceiver.request(revocation));
@@ -190,11 +204,32 @@ final class RevokeCommand extends CliCommand {
     }
   }
 
-  private static @Nullable NodeGrant grantIn(SignedRecord record) {
-    return record.type().equals(RecordType.NODE_GRANT)
-            && record.decodePayload() instanceof NodeGrant grant
-        ? grant
-        : null;
+  /** Asks the agent first, because reading the records of a large fabric takes seconds. */
+  private Map<RecordSubjectId, NodeGrant> grantsOf(String name) throws IOException {
+    try {
+      var reply =
+          NodeSocketClient.line(node.settings().socket(), RevocationReceiver.grantRequest(name));
+      if (reply.get("subject") instanceof String subject
+          && RecordCodec.payload(RecordType.NODE_GRANT, Bytes.ofHex("" + reply.get("grant")))
+              instanceof NodeGrant grant) {
+        return Map.of(RecordSubjectId.parse(subject), grant);
+      }
+    } catch (IOException | CommandException | MalformedRecordException notRunning) {
+      // A node can be revoked while the agent is stopped.
+    }
+    return storedGrantsOf(name);
+  }
+
+  private Map<RecordSubjectId, NodeGrant> storedGrantsOf(String name) throws IOException {
+    var grants = new HashMap<RecordSubjectId, NodeGrant>();
+    for (var record : node.runningAuthority().storedRecords()) {
+      if (record.type().equals(RecordType.NODE_GRANT)
+          && record.decodePayload() instanceof NodeGrant grant
+          && grant.name().equals(name)) {
+        grants.put(record.subject(), grant);
+      }
+    }
+    return grants;
   }
 
   private record Target(String name, Set<NodeRole> roles) {}
@@ -202,14 +237,12 @@ final class RevokeCommand extends CliCommand {
   /**
    * Searches the grants first, because reading the manifests of a large fabric takes many seconds.
    */
-  private Target findNode(NodeEnrollmentAdmin enrollment, List<SignedRecord> records)
+  private Target findNode(NodeEnrollmentAdmin enrollment, Map<RecordSubjectId, NodeGrant> grants)
       throws IOException {
-    for (var record : records) {
-      var grant = grantIn(record);
-      if (grant != null && grant.name().equals(nameOrKey)) {
-        return new Target(grant.name(), grant.roles());
-      }
+    if (!grants.isEmpty()) {
+      return new Target(nameOrKey, grants.values().iterator().next().roles());
     }
+    var records = node.runningAuthority().storedRecords();
     var nodes = NodeInventory.read(enrollment, records, Instant.now()).nodes();
     var hex = nameOrKey.toLowerCase(Locale.ROOT);
     return nodes.stream()

@@ -64,6 +64,8 @@ record HealthMonitor(
   /** The ratio of the pause to the duration of a query, which limits the cost in a large fleet. */
   private static final int PAUSE_FACTOR = 20;
 
+  private static final long PAUSE_MILLIS_PER_NODE = 6;
+
   @Override
   public void run() {
     var lost = new HashMap<String, Instant>();
@@ -102,7 +104,10 @@ record HealthMonitor(
           diagnostics.apply(new DiagnosticsRequest.Health(HealthModelInputs.NONE, Time.REFRESHED));
       throw unavailable;
     }
-    long pause = PAUSE_FACTOR * Duration.between(now, Instant.now()).toMillis();
+    long pause =
+        Math.max(
+            PAUSE_FACTOR * Duration.between(now, Instant.now()).toMillis(),
+            PAUSE_MILLIS_PER_NODE * status.nodes().size());
     var evaluated = FabricStatusWithHealth.of(status, Time.REFRESHED, diagnostics);
 
     var recorded = trail.outages();

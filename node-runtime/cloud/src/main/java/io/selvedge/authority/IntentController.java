@@ -315,9 +315,12 @@ final class IntentController implements AutoCloseable {
             | OutOfMemoryError e) {
           succeeded = false;
           failure.retrying("failed to apply the desired state", e);
-          lossCheck.invalidate();
           wait = RETRY_DELAY;
-          resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
+          // A busy node agent is no reason to examine every entity again.
+          if (!(e instanceof TimeoutException)) {
+            lossCheck.invalidate();
+            resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
+          }
         }
         runningSince = null;
       }

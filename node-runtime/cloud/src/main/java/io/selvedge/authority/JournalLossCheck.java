@@ -11,14 +11,15 @@ import io.selvedge.model.RecordType;
 import io.selvedge.node.RecordLookup;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,14 +27,16 @@ import org.jspecify.annotations.Nullable;
  * of their published records that the local node agent stores, so that the entities can recover
  * records that the journal lacks.
  *
- * <p>Each check makes the node agent scan all records, so checks become less frequent: before every
- * change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe,
- * except for {@link #onPublished}.
+ * <p>A check runs before every change during the first minute, and then every minute. It reads only
+ * new records, and a few of the others in rotation. Not thread-safe, except for {@link
+ * #onPublished}.
  */
 final class JournalLossCheck {
-  private static final Duration SHORT_INTERVAL = Duration.ofMinutes(1);
-  private static final Duration SETTLING_TIME = Duration.ofMinutes(10);
-  private static final Duration LONG_INTERVAL = Duration.ofHours(1);
+  private static final Duration INTERVAL = Duration.ofMinutes(1);
+
+  /** The number of checks in a rotation, unless each would then repeat more records than this. */
+  private static final int ROTATION = 60;
+
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
 
   private final IntentReconciler reconciler;
@@ -45,6 +48,7 @@ final class JournalLossCheck {
 
   private final long started = System.nanoTime();
   private @Nullable Long lastRunNanos;
+  private int rounds;
   private volatile @Nullable Cidr fabricCidr;
 
   JournalLossCheck(
@@ -69,7 +73,8 @@ final class JournalLossCheck {
    */
   void loadSettings() throws InterruptedException, ExecutionException, TimeoutException {
     if (fabricCidr == null) {
-      noteSettings(storedRecords());
+      int type = RecordType.FABRIC_SETTINGS.number();
+      noteSettings(await(storedRecords.of(authority, entry -> entry.type() == type)));
     }
   }
 
@@ -109,28 +114,28 @@ final class JournalLossCheck {
           ExecutionException,
           TimeoutException {
     long now = System.nanoTime() - started;
-    var interval =
-        now > SETTLING_TIME.toNanos()
-            ? LONG_INTERVAL
-            : now > SHORT_INTERVAL.toNanos() ? SHORT_INTERVAL : Duration.ZERO;
-    if (lastRunNanos != null && now - lastRunNanos < interval.toNanos()) {
-      return;
+    if (lastRunNanos != null && now > INTERVAL.toNanos()) {
+      if (now - lastRunNanos < INTERVAL.toNanos()) {
+        return;
+      }
+      int slices = Math.max(ROTATION, checked.size() / ROTATION);
+      int slice = rounds++ % slices;
+      checked.keySet().removeIf(slot -> Math.floorMod(slot.longAt(0), slices) == slice);
     }
-    if (interval.equals(LONG_INTERVAL)) {
-      checked.clear();
-    }
-    var records = storedRecords();
+    var slots = new HashSet<Bytes>();
     var unchecked =
-        records.stream()
-            .filter(record -> !Objects.equals(record.hash(), checked.get(record.slotHash())))
-            .toList();
+        await(
+            storedRecords.of(
+                authority,
+                entry -> {
+                  slots.add(entry.slotHash());
+                  return !Objects.equals(entry.hash(), checked.get(entry.slotHash()));
+                }));
     reconciler.recoverRecords(unchecked);
     if (lastRunNanos == null) {
       reconciler.adoptKey();
     }
-    checked
-        .keySet()
-        .retainAll(records.stream().map(SignedRecord::slotHash).collect(Collectors.toSet()));
+    checked.keySet().retainAll(slots);
     onPublished(unchecked);
     lastRunNanos = now;
   }
@@ -138,9 +143,11 @@ final class JournalLossCheck {
   /** Returns the authority's records as the local node agent stores them. */
   List<SignedRecord> storedRecords()
       throws InterruptedException, ExecutionException, TimeoutException {
-    return storedRecords
-        .of(authority)
-        .toCompletableFuture()
-        .get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    return await(storedRecords.of(authority));
+  }
+
+  private static List<SignedRecord> await(CompletionStage<List<SignedRecord>> lookup)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    return lookup.toCompletableFuture().get(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

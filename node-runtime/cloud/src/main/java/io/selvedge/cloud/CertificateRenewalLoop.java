@@ -21,6 +21,7 @@ record CertificateRenewalLoop(
     CertificateRenewer renewer, EmbeddedAuthority.AuthorityDependencies host) implements Runnable {
   private static final String FAULT_KEY = "renewal";
   private static final Duration INTERVAL = Duration.ofSeconds(2);
+  private static final long IDLE_MILLIS_PER_NODE = 10;
 
   /**
    * The maximum time since a node's last response for which a certificate renewal is still
@@ -33,7 +34,9 @@ record CertificateRenewalLoop(
   public void run() {
     try {
       while (true) {
-        Thread.sleep(INTERVAL);
+        // Each round examines all nodes, and a renewal is never urgent.
+        int nodes = renewer.isIdle() ? host.view().get().grants().size() : 0;
+        Thread.sleep(INTERVAL.plusMillis(IDLE_MILLIS_PER_NODE * nodes));
         round();
       }
     } catch (InterruptedException interrupted) {

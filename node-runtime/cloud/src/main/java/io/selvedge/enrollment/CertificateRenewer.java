@@ -43,6 +43,7 @@ public final class CertificateRenewer {
   private final Path enrollmentDir;
   private final Map<RecordPublicKey, Instant> expiries = new HashMap<>();
   private boolean caVerified;
+  private boolean idle;
 
   /**
    * Creates a renewer.
@@ -81,6 +82,7 @@ public final class CertificateRenewer {
         due.add(node);
       }
     }
+    idle = due.isEmpty() && step == CaRollover.RolloverStep.NONE;
     if (!caVerified || !due.isEmpty()) {
       rollover.requireTrustedBy(enrollmentDir);
       caVerified = true;
@@ -98,6 +100,11 @@ public final class CertificateRenewer {
       }
     }
     return rejections;
+  }
+
+  /** Returns whether the last round had nothing to do. */
+  public boolean isIdle() {
+    return idle;
   }
 
   private record PendingRenewal(

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.enrollment;
 
+import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.replication.record.RecordVerifier;
@@ -38,7 +39,7 @@ public record OnlineNodeGrantWaiter(Path dataDir, Duration timeout) implements N
                     + " the command again")
                 .formatted(timeout.toSeconds(), directories.intent(), directories.registrations()));
       }
-      pause();
+      pause(storedRecords.size());
     }
   }
 
@@ -47,9 +48,10 @@ public record OnlineNodeGrantWaiter(Path dataDir, Duration timeout) implements N
     return FileRecordStore.peek(dataDir.resolve("records"), new RecordVerifier());
   }
 
-  private static void pause() throws IOException {
+  /** Waits longer in a large fabric, in which each read takes seconds. */
+  private static void pause(int records) throws IOException {
     try {
-      Thread.sleep(POLL_INTERVAL);
+      Thread.sleep(POLL_INTERVAL.plusMillis(records / 20));
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new IOException("enrollment was interrupted; run the command again", stopped);

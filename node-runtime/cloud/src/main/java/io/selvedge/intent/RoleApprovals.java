@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 public record RoleApprovals(Map<String, PrivilegeLevel> levels, Predicate<String> isEnrolled) {
   /** Returns whether a node may receive keys in its declared role. */
   public boolean allows(NodeIntent node) {
-    return !PrivilegeLevel.of(node.roles()).exceeds(levelOf(node.name()));
+    var level = PrivilegeLevel.of(node.roles());
+    return level == PrivilegeLevel.EDGE || !level.exceeds(levelOf(node.name()));
   }
 
   /**
@@ -73,12 +74,11 @@ public record RoleApprovals(Map<String, PrivilegeLevel> levels, Predicate<String
         (OfNode node) -> {
           var name = node.node().name();
           var requested = PrivilegeLevel.of(node.rolesUnder(fabric.cni()));
-          boolean gainsPrivileges =
-              requested.exceeds(levelOf(name)) && requested.exceeds(acceptedLevel(name, last));
-          boolean hasBoundRole =
-              isEnrolled.test(name)
-                  || (last.get(node.key()) instanceof OfNode before && before.isEdge());
-          if (!gainsPrivileges || !hasBoundRole) {
+          if (!requested.exceeds(levelOf(name)) || !requested.exceeds(acceptedLevel(name, last))) {
+            return List.of();
+          }
+          if (!isEnrolled.test(name)
+              && !(last.get(node.key()) instanceof OfNode before && before.isEdge())) {
             return List.of();
           }
           var reason =

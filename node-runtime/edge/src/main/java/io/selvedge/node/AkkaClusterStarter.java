@@ -19,6 +19,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.cluster.AkkaClusterJoinDelay;
 import io.selvedge.node.core.NodeAgentInputEvent;
@@ -32,6 +33,7 @@ import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.QueueStats;
 import io.selvedge.paths.PathHealth;
+import io.selvedge.replication.index.RecordIndexEntry;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.report.ReportAck;
@@ -49,6 +51,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -364,10 +367,21 @@ final class AkkaClusterStarter implements AutoCloseable {
         this::deliver,
         this::lastSeen,
         diagnostics::answer,
-        writer -> {
-          var answer = new CompletableFuture<List<SignedRecord>>();
-          guardian.tell(new NodeGuardian.GetRecords(writer, answer));
-          return answer;
+        new RecordLookup() {
+          @Override
+          public CompletionStage<List<SignedRecord>> of(RecordPublicKey writer) {
+            return of(writer, _ -> true);
+          }
+
+          @Override
+          public CompletionStage<List<SignedRecord>> of(
+              RecordPublicKey writer, Predicate<RecordIndexEntry> filter) {
+            var answer = new CompletableFuture<List<SignedRecord>>();
+            guardian.tell(
+                new NodeGuardian.GetRecords(
+                    each -> each.writer().equals(writer) && filter.test(each), answer));
+            return answer;
+          }
         },
         records ->
             guardian.tell(

@@ -383,6 +383,9 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
 
   /** Returns whether the agent must restart with other settings; see {@link SettingsTrial}. */
   public boolean needsRestart(SettingsTrial trial, long uptimeSeconds) throws IOException {
+    if (trial.isSettled()) {
+      return false;
+    }
     var state = statusRegistry.viewAndPlan();
     var grant = state == null ? null : state.ownGrant();
     boolean needsNoTunnel =

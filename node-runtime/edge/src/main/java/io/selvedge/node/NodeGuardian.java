@@ -12,7 +12,6 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.selvedge.model.Cidr;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.Report;
 import io.selvedge.node.core.NodeAgentEffect;
 import io.selvedge.node.core.NodeAgentInputEvent;
@@ -26,6 +25,7 @@ import io.selvedge.node.services.ServicesActor;
 import io.selvedge.node.status.ChangeLatencyTracker;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.plan.NodeNetworkPlan;
+import io.selvedge.replication.index.RecordIndexEntry;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Duration;
@@ -34,6 +34,7 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +55,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     }
   }
 
-  /** A request for all stored records that were signed with the given key. */
-  record GetRecords(RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer)
+  /** A request for the stored records that match a filter. */
+  record GetRecords(
+      Predicate<RecordIndexEntry> filter, CompletableFuture<List<SignedRecord>> answer)
       implements Message {}
 
   /**
@@ -218,7 +220,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
   }
 
   private Behavior<Message> onGetRecords(GetRecords request) {
-    replication.tell(new ReplicationActor.GetRecordsBySigner(request.writer(), request.answer()));
+    replication.tell(new ReplicationActor.GetRecords(request.filter(), request.answer()));
     return this;
   }
 

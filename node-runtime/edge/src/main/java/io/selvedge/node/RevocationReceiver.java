@@ -11,7 +11,9 @@ import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.TrustedFabricView;
 import io.selvedge.wire.MalformedRecordException;
+import io.selvedge.wire.RecordCodec;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +29,40 @@ import org.jspecify.annotations.Nullable;
 public record RevocationReceiver(
     String self, Supplier<@Nullable TrustedFabricView> view, Consumer<SignedRecord> publish) {
   static final String PREFIX = "revoke ";
+  private static final String GRANT_PREFIX = PREFIX + "grant ";
 
   /** Returns the request line that delivers a revocation. */
   public static String request(SignedRecord revocation) {
     return PREFIX + revocation.bytes().hex();
   }
 
-  /** Handles a request line, and replies whether the revocation is already in effect. */
+  /** Returns the request line for the grant of a node, which the signer of a revocation needs. */
+  public static String grantRequest(String node) {
+    return GRANT_PREFIX + node;
+  }
+
+  /** Replies with the node's subject and its encoded grant, or with an empty object. */
+  private String grant(String name) {
+    var reply = new TreeMap<String, String>();
+    var current = view.get();
+    if (current != null) {
+      current
+          .grants()
+          .forEach((subject, grant) -> {
+            if (grant.payload().name().equals(name)) {
+              reply.put("subject", subject.toString());
+              reply.put("grant", RecordCodec.payload(grant.payload()).hex());
+            }
+          });
+    }
+    return Json.write(ApiResponse.ok(reply));
+  }
+
+  /** Handles a request line. For a revocation, replies whether it is already in effect. */
   public String answer(String line) {
+    if (line.startsWith(GRANT_PREFIX)) {
+      return grant(line.substring(GRANT_PREFIX.length()).strip());
+    }
     SignedRecord record;
     try {
       record = SignedRecord.parse(Bytes.ofHex(line.substring(PREFIX.length()).strip()));

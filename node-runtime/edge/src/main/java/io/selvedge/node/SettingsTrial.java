@@ -78,7 +78,7 @@ public final class SettingsTrial {
   /** Returns whether the agent must restart with other settings. Call it every few seconds. */
   boolean needsRestart(long uptimeSeconds, boolean connected, ActiveProblems problems)
       throws IOException {
-    if (desired.equals(previous)) {
+    if (isSettled()) {
       return false;
     }
     boolean timedOut = uptimeSeconds > TIMEOUT_SECONDS;
@@ -116,6 +116,10 @@ public final class SettingsTrial {
 
   private boolean isTrying() {
     return stage == Stage.FIRST_TRY || stage == Stage.SECOND_TRY;
+  }
+
+  boolean isSettled() {
+    return desired.equals(previous);
   }
 
   private boolean restartIn(Stage next) throws IOException {

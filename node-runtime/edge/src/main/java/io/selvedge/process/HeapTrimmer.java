@@ -73,7 +73,8 @@ public final class HeapTrimmer {
    * Triggers a full collection if the heap has grown since the last collection: by an eighth on an
    * edge node, or by half on a cloud node. A collection takes about 50 ms on an edge node, but up
    * to a second on a cloud node, which therefore waits until its heap has stopped growing quickly
-   * or has doubled. A heap that may be nearly full is collected sooner, to find out whether it is.
+   * or has doubled. With hundreds of MiB, it always waits for that. A heap that may be nearly full
+   * is collected sooner, to find out whether it is.
    */
   public void trimIfGrown() {
     if (++calls % CHECK_EVERY != 0) {
@@ -101,7 +102,7 @@ public final class HeapTrimmer {
     if (new HeapUsage(size, limitBytes).isNearlyFull()) {
       return limitBytes / 10;
     }
-    return calm
+    return calm && sizeAfterGc < BUSY_GROWTH_MIN
         ? Math.max(LARGE_GROWTH_MIN, sizeAfterGc / 2)
         : Math.max(BUSY_GROWTH_MIN, sizeAfterGc);
   }

@@ -14,7 +14,7 @@ import io.selvedge.plan.PacketFilterResource.AllowedCidrPair;
 import io.selvedge.plan.PlanEntryExplanation;
 import io.selvedge.plan.PlannedHostResource;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServiceExports;
@@ -24,6 +24,7 @@ import io.selvedge.sim.world.InvariantObserver;
 import io.selvedge.sim.world.InvariantViolation;
 import io.selvedge.sim.world.SimNode;
 import io.selvedge.sim.world.SimulatedFabric;
+import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
@@ -177,7 +178,7 @@ public final class SafetyInvariants implements InvariantObserver {
 
   private static List<SignedRecord> pushedRecords(Bytes datagram) {
     try {
-      if (!(SignedDatagram.parse(datagram).message((_, _, _) -> true)
+      if (!(GossipCodec.decode(GossipDatagram.body(datagram))
           instanceof GossipMessage.Push(var bodies))) {
         return List.of();
       }

@@ -2,7 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scale;
 
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import java.util.Arrays;
 
 /**
@@ -11,7 +11,7 @@ import java.util.Arrays;
  */
 final class TrafficCounters {
   /** The header bytes per datagram: the signed envelope, UDP (RFC 768) and IPv4 (RFC 791). */
-  private static final int HEADER_BYTES = SignedDatagram.OVERHEAD + 8 + 20;
+  private static final int HEADER_BYTES = GossipDatagram.OVERHEAD + 8 + 20;
 
   private final long[] bytes;
   private long datagrams;

@@ -26,6 +26,7 @@ public final class FakeSigner implements SignatureVerifier {
   private final Set<Bytes> signed = new HashSet<>();
   private final Set<RecordPublicKey> dishonest = new HashSet<>();
   private @Nullable String equivocation;
+  private boolean authenticates = true;
 
   /** Returns a signer whose key is derived from the given number. */
   public Signer signer(int number) {
@@ -35,14 +36,25 @@ public final class FakeSigner implements SignatureVerifier {
     }
     bytes[0] = (byte) number;
     bytes[1] = (byte) (number >> 8);
-    return new HashSigner(new RecordPublicKey(Bytes.of(bytes)));
+    return new HashSigner(new RecordPublicKey(Bytes.of(bytes)), authenticates);
   }
 
-  private record HashSigner(RecordPublicKey key) implements Signer {
+  /** Makes all later signers accept any datagram, to inject a bug. */
+  void disableAuthentication() {
+    authenticates = false;
+  }
+
+  private record HashSigner(RecordPublicKey key, boolean authenticates) implements Signer {
 
     @Override
     public Bytes sign(Bytes bytes) {
       return signature(key, bytes);
+    }
+
+    @Override
+    public Bytes authenticate(RecordPublicKey peer, Bytes bytes) {
+      long pair = mix(0, key.bytes().toArray()) + mix(0, peer.bytes().toArray());
+      return Bytes.ofLongs(pair, authenticates ? mix(pair, bytes.toArray()) : 0);
     }
   }
 

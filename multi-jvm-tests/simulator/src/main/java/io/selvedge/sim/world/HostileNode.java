@@ -18,13 +18,14 @@ import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.model.ServiceSpec;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.OverlayPacket;
 import io.selvedge.sim.scenario.ScenarioEvent.Misuse;
 import io.selvedge.wire.GossipMessage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -64,7 +65,11 @@ final class HostileNode {
     for (var peer : plan.peers().values()) {
       for (var record : records) {
         var push = new GossipMessage.Push(List.of(record.bytes()));
-        var datagram = SignedDatagram.sign(node.signer(), push);
+        var datagram =
+            GossipDatagram.seal(
+                node.signer(),
+                Objects.requireNonNull(replica.view().nodeGrant(peer.peer())).recordKey(),
+                push);
         world.forward(
             node.number(),
             new OverlayPacket(
@@ -201,9 +206,16 @@ final class HostileNode {
     world.signatures().markDishonest(node.signer().key());
     for (var record : records) {
       world.signatures().register(record);
-      var datagram =
-          SignedDatagram.sign(node.signer(), new GossipMessage.Push(List.of(record.bytes())));
+      var push = new GossipMessage.Push(List.of(record.bytes()));
       for (var tunnel : plan.clusterPaths().tunnels()) {
+        var receiver =
+            world.nodes().stream()
+                .filter(each ->
+                    each.cluster().name().equals(tunnel.cluster())
+                        && SimAuthority.name(each.number()).equals(tunnel.connector()))
+                .findFirst()
+                .orElseThrow();
+        var datagram = GossipDatagram.seal(node.signer(), receiver.signer().key(), push);
         world.forward(
             node.number(),
             new OverlayPacket(

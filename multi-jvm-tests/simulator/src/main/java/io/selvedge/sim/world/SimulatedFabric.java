@@ -5,7 +5,7 @@ package io.selvedge.sim.world;
 import io.selvedge.model.Bytes;
 import io.selvedge.paths.IkeEndpoint;
 import io.selvedge.plan.HostNetworkSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.record.SignatureVerifier;
 import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.sim.ike.IkePacket;
@@ -15,13 +15,13 @@ import io.selvedge.sim.net.SimUnderlay;
 import io.selvedge.sim.net.UdpEndpoint;
 import io.selvedge.sim.net.VirtualTimeScheduler;
 import io.selvedge.sim.scenario.SimulationScenario;
+import io.selvedge.wire.GossipCodec;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.MalformedRecordException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Supplier;
@@ -78,6 +78,9 @@ public final class SimulatedFabric {
   public SimulatedFabric(SimulationScenario scenario, BugInjectionHooks code, EventTrace trace) {
     this.scenario = scenario;
     this.code = code;
+    if (code.trustsAnySignature()) {
+      signatures.disableAuthentication();
+    }
     this.trace = trace;
     this.random = new SplittableRandom(scenario.seed() ^ 0x5DEECE66DL);
     int size = scenario.members().size();
@@ -362,10 +365,10 @@ public final class SimulatedFabric {
   /** Returns a readable description of a gossip datagram for the event trace. */
   private static String describe(Bytes datagram) {
     try {
-      var message = SignedDatagram.parse(datagram).message((_, _, _) -> true);
+      var message = GossipCodec.decode(GossipDatagram.body(datagram));
       return message instanceof GossipMessage.Push(var records)
           ? "Push " + names(records)
-          : Objects.requireNonNull(message).getClass().getSimpleName();
+          : message.getClass().getSimpleName();
     } catch (MalformedRecordException unreadable) {
       return "unreadable";
     }

@@ -11,7 +11,9 @@ import io.selvedge.model.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -21,6 +23,7 @@ import java.util.TreeSet;
  */
 final class NodeRegistrationReader {
   private final Path directory;
+  private final Map<Object, byte[]> cache = new HashMap<>();
   private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
   private PersistentSortedMap<String, NodeKeys> byNode = PersistentSortedMap.empty();
   private PersistentSortedSet<String> revoked = PersistentSortedSet.empty();
@@ -32,7 +35,8 @@ final class NodeRegistrationReader {
   }
 
   NodeKeyRegistrationStore.Snapshot read() {
-    return switch (DirectorySnapshot.of(directory, NodeKeyRegistrationStore::isRegistration)) {
+    return switch (DirectorySnapshot.of(
+        directory, NodeKeyRegistrationStore::isRegistration, cache)) {
       case DirectorySnapshot.Unreadable(var reason) ->
           new NodeKeyRegistrationStore.Snapshot(
               new TreeMap<>(), new TreeSet<>(), approved, List.of(Problem.error(reason)));

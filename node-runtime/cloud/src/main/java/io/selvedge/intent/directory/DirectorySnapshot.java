@@ -11,7 +11,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -72,6 +76,17 @@ public sealed interface DirectorySnapshot {
 
   /** Reads the files whose names match the filter. */
   static DirectorySnapshot of(Path directory, Predicate<String> filter) {
+    return of(directory, filter, new HashMap<>());
+  }
+
+  /**
+   * Reads only the files whose metadata has changed.
+   *
+   * @param cache initially empty, and modified only by this method
+   */
+  static DirectorySnapshot of(Path directory, Predicate<String> filter, Map<Object, byte[]> cache) {
+    // Timestamps are too coarse to reveal a second write soon after the first.
+    var settled = FileTime.from(Instant.now().minusSeconds(5));
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       try {
         var before = DirectoryListing.of(directory, filter);
@@ -90,11 +105,23 @@ public sealed interface DirectorySnapshot {
                 "%s contains more than %d MiB; remove the files that are not needed"
                     .formatted(directory, BYTES_MAX >> 20));
           }
-          try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
-            files.put(file.getKey(), content.readNBytes((int) size));
+          var bytes = cache.get(file.getValue());
+          if (bytes == null) {
+            try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
+              bytes = content.readNBytes((int) size);
+            }
           }
+          files.put(file.getKey(), bytes);
         }
         if (before.equals(DirectoryListing.of(directory, filter))) {
+          cache.clear();
+          before
+              .files()
+              .forEach((name, stamp) -> {
+                if (stamp.modified().compareTo(settled) < 0) {
+                  cache.put(stamp, files.get(name));
+                }
+              });
           return new Complete(files, tooLong);
         }
       } catch (NoSuchFileException gone) {

@@ -16,10 +16,15 @@ import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,12 +54,18 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   /** The number of connections above which a peer's connection is loaded only when it calls. */
   static final int MAX_PRELOADED = 256;
 
+  /** The number of callers whose connections are loaded at once after a restart. */
+  private static final int MAX_RECENT_CALLERS = 512;
+
   /** Matches the log message with the identity in an IKE_AUTH request, which no event has. */
   private static final Pattern CALLER =
       Pattern.compile("looking for peer configs matching .*\\[([^]]+)]");
 
   /** The planned connections that are not loaded yet, by peer. Guarded by this. */
   private final Map<String, IpsecResource.Connection> deferred = new HashMap<>();
+
+  /** The identities of the peers, which are hashes and thus too slow to compute in every pass. */
+  private IdentityHashMap<IpsecResource.Connection, String> identities = new IdentityHashMap<>();
 
   private volatile @Nullable ViciSubscription callers;
   private int loaded;
@@ -148,7 +159,7 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
             .anyMatch(each ->
                 each.resource() instanceof IpsecResource.Connection connection
                     && connection.postQuantumOnly());
-    return deferOffline(IpsecBackend.super.diff(desired), desired.size());
+    return deferOffline(IpsecBackend.super.diff(desired), desired.values());
   }
 
   @Override
@@ -162,29 +173,44 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   }
 
   /**
-   * Omits the connections of peers that have not called, beyond {@link #MAX_PRELOADED}. Each loaded
+   * Omits the connections of peers that have not called recently, if there are many. Each loaded
    * connection slows every handshake and every further load, so offline peers must not have one.
-   * The first attempt of such a peer fails, and its next one succeeds.
+   * The first attempt of such a peer fails, and its next one succeeds. One connection is always
+   * loaded, because the daemon otherwise rejects IKE_SA_INIT and never learns who has called.
    */
   synchronized HostResourceDiff<IpsecResource> deferOffline(
-      HostResourceDiff<IpsecResource> diff, int planned) {
+      HostResourceDiff<IpsecResource> diff,
+      Collection<PlannedHostResource<IpsecResource>> desired) {
+    int planned = desired.size();
+    var first =
+        desired.stream()
+            .map(PlannedHostResource::resource)
+            .filter(each -> each instanceof IpsecResource.Connection some && awaitsCall(some))
+            .limit(1)
+            .toList();
     deferred.clear();
+    var known = identities;
+    identities = new IdentityHashMap<>();
     loaded = planned - diff.add().size();
+    var recent = planned > MAX_PRELOADED ? Set.copyOf(recentCallers()) : Set.<String>of();
     var replaced =
         diff.removed(LoadedConnection.class).stream()
             .map(each -> IkeSaQueries.peerOf(each.name()))
             .collect(Collectors.toSet());
     var add = new ArrayList<PlannedHostResource<IpsecResource>>();
     for (var each : diff.add()) {
-      if (loaded + add.size() >= MAX_PRELOADED
+      if (planned > MAX_PRELOADED
           && each.resource() instanceof IpsecResource.Connection connection
-          && connection.remoteAddresses().isEmpty()
-          && !connection.initiator()
-          && !connection.isToRemoteCluster()
-          && !replaced.contains(connection.remoteId())) {
-        deferred.put(
-            ViciLoadConnRequest.identity(connection.remoteId(), connection.remoteKey()),
-            connection);
+          && awaitsCall(connection)
+          && !first.contains(connection)
+          && !replaced.contains(connection.remoteId())
+          && !recent.contains(connection.remoteId())) {
+        var identity = known.get(connection);
+        if (identity == null) {
+          identity = ViciLoadConnRequest.identity(connection.remoteId(), connection.remoteKey());
+        }
+        identities.put(connection, identity);
+        deferred.put(identity, connection);
       } else {
         add.add(each);
       }
@@ -193,6 +219,30 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
       callers = vici.listen(List.of("log"), (_, message) -> loadForCaller(message.text("msg", "")));
     }
     return new HostResourceDiff<>(diff.remove(), add);
+  }
+
+  private static boolean awaitsCall(IpsecResource.Connection connection) {
+    return connection.remoteAddresses().isEmpty()
+        && !connection.initiator()
+        && !connection.isToRemoteCluster();
+  }
+
+  /** Returns the last peers that have called. The file is only a hint, and may be lost. */
+  private List<String> recentCallers() {
+    try {
+      var all = Files.readAllLines(callersFile(), StandardCharsets.ISO_8859_1);
+      var recent = all.subList(Math.max(0, all.size() - MAX_RECENT_CALLERS), all.size());
+      if (all.size() > 2 * MAX_RECENT_CALLERS) {
+        Files.write(callersFile(), recent, StandardCharsets.ISO_8859_1);
+      }
+      return recent;
+    } catch (IOException none) {
+      return List.of();
+    }
+  }
+
+  private Path callersFile() {
+    return charon.settings().directory().resolve("callers");
   }
 
   private void loadForCaller(String logMessage) {
@@ -204,6 +254,11 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
           if (connection != null) {
             load(connection, charon.esp());
             deferred.remove(caller.group(1));
+            Files.writeString(
+                callersFile(),
+                connection.remoteId() + "\n",
+                StandardOpenOption.CREATE,
+                StandardOpenOption.APPEND);
           }
         } catch (IOException failed) {
           LOG.warn("failed to load the connection to {}: {}", caller.group(1), failed.getMessage());

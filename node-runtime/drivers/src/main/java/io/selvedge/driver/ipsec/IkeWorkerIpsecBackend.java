@@ -72,7 +72,7 @@ public final class IkeWorkerIpsecBackend implements HostConfigDriver<IpsecResour
   public HostResourceDiff<IpsecResource> diff(
       SortedMap<String, PlannedHostResource<IpsecResource>> desired) throws IOException {
     var diff = HostConfigDriver.super.diff(desired);
-    return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.size());
+    return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.values());
   }
 
   /**

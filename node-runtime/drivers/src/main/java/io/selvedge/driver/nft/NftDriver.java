@@ -188,7 +188,13 @@ public final class NftDriver implements HostConfigDriver<PacketFilterResource>, 
     if (diff.isEmpty()) {
       return;
     }
+    int generation;
+    try (var nftables = new Nftables(commands)) {
+      generation = nftables.netlink().generation();
+    }
     var installed = installed();
+    // The commits to other tables so far, such as for Services, must not cause a read afterwards.
+    installed.generation = Math.max(installed.generation, generation);
     known = null;
     cache.clear();
     installed.plan =

@@ -15,6 +15,7 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.paths.IkeSaQueries;
 import io.selvedge.plan.HostNetworkResource;
 import io.selvedge.plan.HostResourceDiff;
+import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.IpsecResource.TrafficSelectors;
 import io.selvedge.testkit.FixtureResetExtension;
 import java.io.IOException;
@@ -25,6 +26,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -116,6 +119,34 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     assertThat(HostNetworkResource.keys(restarted.newClient().observe()))
         .isEqualTo(planned.keySet());
     assertThat(restarted.required(keyOnly)).isEqualTo(keyOnly);
+  }
+
+  @Test
+  void loadsTheConnectionsOfALargeFleetOnCallAndRemembersTheCallers() throws IOException {
+    var caller = connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, RIGHT, LEFT);
+    var offline =
+        IntStream.range(0, CharonIpsecBackend.MAX_PRELOADED)
+            .mapToObj(i ->
+                connection(
+                    "right", RIGHT_KEY, "edge" + i, LEFT_KEY.publicKey(), false, RIGHT, LEFT));
+    var fleet =
+        desired(
+            RIGHT_KEY.publicKey(),
+            Stream.concat(Stream.of(caller), offline).toArray(IpsecResource.Connection[]::new));
+    right.apply(right.diff(fleet));
+    assertThat(right.observe()).as("the key and one connection").hasSize(2);
+
+    apply(left, LEFT_KEY.publicKey(), leftToRight());
+    untilAsserted(() -> {
+      left.initiate(leftToRight());
+      assertThat(HostNetworkResource.keys(right.observe())).hasSize(3).contains(caller.key());
+    });
+
+    rightCharon.stop();
+    try (var restarted = new CharonIpsecBackend(rightCharon, List.of(RIGHT_KEY))) {
+      restarted.apply(restarted.diff(fleet));
+      assertThat(HostNetworkResource.keys(restarted.observe())).hasSize(3).contains(caller.key());
+    }
   }
 
   private CharonSupervisor charon(String name, CharonNamespace namespace) {

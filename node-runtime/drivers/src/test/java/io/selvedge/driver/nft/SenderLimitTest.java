@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.ratelimit.TokenBucketRate;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -30,12 +30,12 @@ public class SenderLimitTest {
   public static void assertLimitExceedsBudget(TokenBucketRate limit, TokenBucketRate bytes) {
     var limiter = new KeyedLimiter<String>(bytes);
     int burstCount = 0;
-    while (limiter.tryTake("edge1", SignedDatagram.cost(1), Instant.EPOCH)) {
+    while (limiter.tryTake("edge1", GossipDatagram.cost(1), Instant.EPOCH)) {
       burstCount++;
     }
     int sustainedCount = 0;
     for (long millis = 1; millis <= 60_000; millis++) {
-      while (limiter.tryTake("edge1", SignedDatagram.cost(1), Instant.ofEpochMilli(millis))) {
+      while (limiter.tryTake("edge1", GossipDatagram.cost(1), Instant.ofEpochMilli(millis))) {
         sustainedCount++;
       }
     }

@@ -127,6 +127,10 @@ public final class IcmpProber implements Prober {
       this.timeoutMillis = timeoutMillis;
     }
 
+    public int periodMillis(boolean idle) {
+      return idle ? idlePeriodMillis : periodMillis;
+    }
+
     /**
      * Returns the number of rounds after which a new series starts, so that firewalls see a new
      * flow. This detects a stateful firewall that passes only established flows and would block a
@@ -316,7 +320,7 @@ public final class IcmpProber implements Prober {
   }
 
   private int slowMillis() {
-    return probeRate.isIdle() ? purpose.idlePeriodMillis : purpose.periodMillis;
+    return purpose.periodMillis(probeRate.isIdle());
   }
 
   private boolean needsFastSeries() {

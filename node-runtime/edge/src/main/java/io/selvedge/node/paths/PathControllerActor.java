@@ -216,7 +216,11 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
   private Behavior<Command> onTick() {
     controller.tick();
     statusRegistry.heartbeats().beat("paths");
-    if (postponed || pending.get() || throttle.isRoutineDue(millis.getAsLong())) {
+    long now = millis.getAsLong();
+    boolean quiet = controller.isSettled() && !statusRegistry.floodDetector().hasOffenders();
+    if (postponed
+        || pending.get()
+        || (quiet ? throttle.isSafetyCheckDue(now) : throttle.isRoutineDue(now))) {
       reconcileIfDue();
     }
     ticker.endTick(controller.isIdle());

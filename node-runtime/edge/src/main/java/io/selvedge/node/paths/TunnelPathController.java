@@ -358,6 +358,7 @@ public final class TunnelPathController implements AutoCloseable {
       deps.core().accept(new NodeAgentInputEvent.PathsObserved(current, observed, paths));
     } catch (IOException failed) {
       routes = null;
+      forceNext = true;
       throw failed;
     }
   }
@@ -493,13 +494,16 @@ public final class TunnelPathController implements AutoCloseable {
    */
   public boolean isIdle() {
     return deps.direct() != null
-        && !forceNext
+        && isSettled()
         && routes != null
-        && settled
         && probes.isIdle()
-        && unavailable.isEmpty()
         && deps.activity().isIdle()
         && allUp;
+  }
+
+  /** Returns whether only an event can make the next reconciliation necessary. */
+  public boolean isSettled() {
+    return !forceNext && settled && unavailable.isEmpty();
   }
 
   private IkeSaAndRouteSnapshot observe() throws IOException {

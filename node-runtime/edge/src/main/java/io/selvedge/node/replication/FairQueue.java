@@ -3,7 +3,9 @@
 package io.selvedge.node.replication;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
@@ -38,16 +40,19 @@ final class FairQueue<S, M> {
     }
   }
 
-  /** Removes the oldest message of the next sender, and notifies the actor if more remain. */
-  synchronized M take() {
-    var next = queues.pollFirstEntry();
-    var message = next.getValue().remove();
-    if (!next.getValue().isEmpty()) {
-      queues.put(next.getKey(), next.getValue());
+  /** Removes the oldest messages of the next senders, and notifies the actor if more remain. */
+  synchronized List<M> take(int max) {
+    var taken = new ArrayList<M>();
+    while (taken.size() < max && !queues.isEmpty()) {
+      var next = queues.pollFirstEntry();
+      taken.add(next.getValue().remove());
+      if (!next.getValue().isEmpty()) {
+        queues.put(next.getKey(), next.getValue());
+      }
     }
     if (!queues.isEmpty()) {
       notifyActor.accept(this);
     }
-    return message;
+    return taken;
   }
 }

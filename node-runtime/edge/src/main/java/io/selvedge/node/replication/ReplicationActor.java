@@ -18,7 +18,6 @@ import io.selvedge.model.IpAddress;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Problem;
-import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.node.core.NodeAgentInputEvent;
 import io.selvedge.node.settings.NodeIdentity;
@@ -32,9 +31,10 @@ import io.selvedge.paths.CloneDetector;
 import io.selvedge.plan.ConnectorRanker;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.gossip.GossipSettings;
-import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.index.IndexedRecordSet;
+import io.selvedge.replication.index.RecordIndexEntry;
 import io.selvedge.replication.node.RecordReplicationStateMachine;
 import io.selvedge.replication.node.ReplicationEffect;
 import io.selvedge.replication.node.ReplicationInputEvent;
@@ -43,11 +43,13 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.service.TrustedServices;
 import io.selvedge.replication.trust.ObservedEndpoint;
 import io.selvedge.replication.trust.TrustedFabricView;
+import io.selvedge.wire.GossipCodec;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -59,6 +61,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,6 +87,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
    */
   private static final int BUSY_TICK_PAUSE_FACTOR = 9;
 
+  /** Ticks also send the batches of records, for which the senders of the datagrams may wait. */
+  private static final long MAX_TICK_PAUSE_MILLIS = 900;
+
   /**
    * The period for which a cloud node is considered reachable after its last message. It allows for
    * the polling interval of an idle node, and for repeated polls on a link with loss.
@@ -95,6 +101,9 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
    * authenticated at this point.
    */
   private static final String LAN = "lan";
+
+  /** The most waiting datagrams whose records share one write to disk. */
+  private static final int BATCH = 32;
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationActor.class);
   private final FailureReporter failure =
@@ -140,9 +149,10 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   /** Sets the control addresses of the remote connectors that are currently reachable. */
   public record UpdateRemoteConnectors(Set<IpAddress> reachable) implements Command {}
 
-  /** A request for all stored records that were signed with the given key. */
-  public record GetRecordsBySigner(
-      RecordPublicKey writer, CompletableFuture<List<SignedRecord>> answer) implements Command {}
+  /** A request for the stored records that match a filter. */
+  public record GetRecords(
+      Predicate<RecordIndexEntry> filter, CompletableFuture<List<SignedRecord>> answer)
+      implements Command {}
 
   /** Updates the set of peers that are currently reachable. */
   public record UpdateReachablePeers(SortedSet<RecordSubjectId> peers) implements Command {}
@@ -340,7 +350,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
-        .onMessage(DatagramsQueued.class, queued -> onDatagram(queued.queue().take()))
+        .onMessage(DatagramsQueued.class, queued -> onDatagrams(queued.queue().take(BATCH)))
         .onMessage(AnnouncementReceived.class, this::onAnnouncement)
         .onMessage(GossipTick.class, _ -> onTick())
         .onMessage(DebounceElapsed.class, _ -> publishView(replica.viewForPlanning()))
@@ -351,14 +361,15 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
             PublishLocalRecord.class,
             own -> handle(new ReplicationInputEvent.LocalRecordChanged(own.payload())))
         .onMessage(
-            RemoteClusterDatagramsQueued.class, queued -> onRemoteDatagram(queued.queue().take()))
+            RemoteClusterDatagramsQueued.class,
+            queued -> onRemoteDatagram(queued.queue().take(1).getFirst()))
         .onMessage(
             PublishExports.class,
             exports -> handle(new ReplicationInputEvent.ExportsChanged(exports.parts())))
         .onMessage(
             UpdateRemoteConnectors.class,
             remote -> handle(new ReplicationInputEvent.RemoteConnectorsChanged(remote.reachable())))
-        .onMessage(GetRecordsBySigner.class, this::onGetRecords)
+        .onMessage(GetRecords.class, this::onGetRecords)
         .onMessage(
             UpdateReachablePeers.class,
             reach -> handle(new ReplicationInputEvent.ReachablePeersChanged(reach.peers())))
@@ -375,8 +386,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         .build();
   }
 
-  private Behavior<Command> onGetRecords(GetRecordsBySigner request) {
-    request.answer().complete(replica.records().recordsOf(request.writer()));
+  private Behavior<Command> onGetRecords(GetRecords request) {
+    request.answer().complete(replica.records().matching(request.filter()));
     return this;
   }
 
@@ -395,7 +406,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
               "gossip",
               (from, datagram) -> {
                 var now = clock.instant();
-                int cost = SignedDatagram.cost(datagram.size());
+                int cost = GossipDatagram.cost(datagram.size());
                 if (!statusRegistry.floodDetector().admitGossip(from, now)
                     || !rates.tryTake(from, cost, now)) {
                   datagrams.shed();
@@ -408,15 +419,19 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
     return this;
   }
 
-  private Behavior<Command> onDatagram(DatagramReceived in) throws IOException {
-    datagrams.release(in.from(), in.datagram().size());
-    traffic.received(in.datagram());
-    if (datagrams.isTooLate(
-        Duration.ofMillis(MonotonicClock.nowMillis() - in.at()),
-        () -> SignedDatagram.looksLikeSummary(in.datagram()))) {
-      return this;
+  private Behavior<Command> onDatagrams(List<DatagramReceived> batch) throws IOException {
+    var effects = new ArrayList<ReplicationEffect>();
+    batch.forEach(in -> datagrams.release(in.from(), in.datagram().size()));
+    for (var in : batch) {
+      traffic.received(in.datagram());
+      if (!datagrams.isTooLate(
+          Duration.ofMillis(MonotonicClock.nowMillis() - in.at()),
+          () -> GossipCodec.looksLikeSummary(GossipDatagram.body(in.datagram())))) {
+        var input = new ReplicationInputEvent.Datagram(in.from(), in.datagram());
+        effects.addAll(replica.on(input, clock.instant(), random));
+      }
     }
-    return handle(new ReplicationInputEvent.Datagram(in.from(), in.datagram()));
+    return execute(ReplicationEffect.withJoinedStores(effects));
   }
 
   /** Replaces the socket for gossip between clusters, which is used for nothing but gossip. */
@@ -443,7 +458,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
               var cluster = controlCidrOf(from);
               if (!ClusterSetAdmission.CONTROL_RANGE.contains(from)
                   || !rates.tryTake(
-                      cluster, SignedDatagram.cost(datagram.size()), clock.instant())) {
+                      cluster, GossipDatagram.cost(datagram.size()), clock.instant())) {
                 remoteDatagrams.shed();
               } else if (remoteDatagrams.tryAcquire(cluster, datagram.size())) {
                 queue.add(cluster, new RemoteClusterDatagramReceived(from, datagram));
@@ -488,7 +503,7 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
       }
     }
     long end = MonotonicClock.nowMillis();
-    busyTickDueAt = end + BUSY_TICK_PAUSE_FACTOR * (end - start);
+    busyTickDueAt = end + Math.min(BUSY_TICK_PAUSE_FACTOR * (end - start), MAX_TICK_PAUSE_MILLIS);
     // Gossip between clusters has its own schedule.
     gossipTicker.endTick(replica.isIdle() && controlSocket == null);
     return this;
@@ -518,14 +533,21 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
   }
 
   private Behavior<Command> handle(ReplicationInputEvent input) throws IOException {
+    if (input instanceof ReplicationInputEvent.LocalRecordChanged) {
+      gossipTicker.wake();
+    }
+    return execute(replica.on(input, clock.instant(), random));
+  }
+
+  private Behavior<Command> execute(List<ReplicationEffect> effects) throws IOException {
     try {
-      perform(replica.on(input, clock.instant(), random));
+      perform(effects);
       // Evict record bodies from memory only after an input, not at startup, because the
       // first input reads all service records.
       replica.evictBodies();
       file.compactIfNeeded();
       policySnapshot.compactIfNeeded();
-      if (!replica.isIdle() || input instanceof ReplicationInputEvent.LocalRecordChanged) {
+      if (!replica.isIdle()) {
         gossipTicker.wake();
       }
     } catch (IOException full) {
@@ -547,7 +569,8 @@ public final class ReplicationActor extends AbstractBehavior<ReplicationActor.Co
         case ReplicationEffect.ReserveVersions(var upTo) -> versions.reserve(upTo);
         case ReplicationEffect.Store(var records) -> {
           file.append(records);
-          debouncer.stored(records.size(), MonotonicClock.nowMillis());
+          debouncer.stored(
+              records.stream().map(SignedRecord::type).toList(), MonotonicClock.nowMillis());
           statusRegistry.problems().clear("records");
         }
         case ReplicationEffect.Delete(var records) -> file.drop(records);

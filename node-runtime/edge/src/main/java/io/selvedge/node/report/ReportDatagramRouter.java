@@ -101,7 +101,7 @@ final class ReportDatagramRouter implements BiConsumer<IpAddress, Bytes> {
   @Override
   public void accept(IpAddress from, Bytes datagram) {
     try {
-      var envelope = SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram);
+      var envelope = SignedEnvelope.parse(datagram);
       var sender = new Sender(from, envelope.sender(), datagram.size());
       var body = isAdmitted(sender) ? envelope.open(verifier) : null;
       if (body == null) {

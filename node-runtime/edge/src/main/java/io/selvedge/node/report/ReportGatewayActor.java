@@ -172,11 +172,7 @@ public final class ReportGatewayActor extends AbstractBehavior<ReportGatewayActo
     failure.clear();
     advanceClock(received.message());
     var body = ReportMessageCodec.encode(answer(received, receipt));
-    received
-        .transport()
-        .send(
-            received.from().address(),
-            SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body));
+    received.transport().send(received.from().address(), SignedEnvelope.sign(signer, body));
     return this;
   }
 

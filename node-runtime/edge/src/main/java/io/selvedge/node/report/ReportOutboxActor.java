@@ -328,8 +328,7 @@ public final class ReportOutboxActor extends AbstractBehavior<ReportOutboxActor.
     }
     for (var message : outbox.due(nowMillis())) {
       var body = ReportMessageCodec.encode(message);
-      currentTransport.send(
-          to, SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, deps.signer(), body));
+      currentTransport.send(to, SignedEnvelope.sign(deps.signer(), body));
     }
   }
 

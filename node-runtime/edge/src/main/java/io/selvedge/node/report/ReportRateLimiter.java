@@ -5,7 +5,7 @@ package io.selvedge.node.report;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
-import io.selvedge.replication.gossip.SignedDatagram;
+import io.selvedge.replication.gossip.GossipDatagram;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.time.Instant;
 
@@ -30,6 +30,6 @@ final class ReportRateLimiter {
   boolean take(TrustedFabricView view, RecordSubjectId from, int bytes, Instant now) {
     var grant = view.nodeGrant(from);
     var rates = grant == null || grant.isEdge() ? edgeLimiter : cloudLimiter;
-    return rates.tryTake(from, SignedDatagram.cost(bytes), now);
+    return rates.tryTake(from, GossipDatagram.cost(bytes), now);
   }
 }

@@ -98,4 +98,8 @@ public final class FloodDetector {
     offenders.clear();
     return taken;
   }
+
+  public synchronized boolean hasOffenders() {
+    return !offenders.isEmpty();
+  }
 }

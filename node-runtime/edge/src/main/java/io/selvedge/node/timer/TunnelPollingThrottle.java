@@ -21,6 +21,10 @@ public final class TunnelPollingThrottle {
 
   private static final long PAUSE_MAX_MILLIS = 10_000;
 
+  /** The pause between the polls of a large fleet in which no event has occurred. */
+  private static final long QUIET_PAUSE_MILLIS = 60_000;
+
+  private long quietDue = Long.MIN_VALUE;
   private long due = Long.MIN_VALUE;
 
   private long routineDue = Long.MIN_VALUE;
@@ -35,6 +39,11 @@ public final class TunnelPollingThrottle {
     return now >= routineDue;
   }
 
+  /** Returns whether a poll is due that only guards against lost events. */
+  public boolean isSafetyCheckDue(long now) {
+    return now >= quietDue;
+  }
+
   /**
    * Records a completed poll and schedules the next poll.
    *
@@ -42,6 +51,7 @@ public final class TunnelPollingThrottle {
    */
   public void recordPoll(long established, long from, long until) {
     long duration = established < MIN_TUNNELS ? 0 : until - from;
+    quietDue = until + (established < MIN_TUNNELS ? 0 : QUIET_PAUSE_MILLIS);
     due = until + Math.min(PAUSE_FACTOR * duration, PAUSE_MAX_MILLIS);
     routineDue = until + Math.min(ROUTINE_PAUSE_FACTOR * duration, PAUSE_MAX_MILLIS);
   }

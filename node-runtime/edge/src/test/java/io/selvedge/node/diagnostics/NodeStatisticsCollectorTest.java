@@ -74,10 +74,7 @@ class NodeStatisticsCollectorTest {
     assertThat(cloud.accept(fabric.address(1), bytes("{\"bytes\": ["))).isTrue();
 
     assertThat(statistics().measuredAt()).isNull();
-    assertThat(
-            edge.accept(
-                fabric.address(0),
-                SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(0), bytes("?"))))
+    assertThat(edge.accept(fabric.address(0), SignedEnvelope.sign(fabric.signer(0), bytes("?"))))
         .isFalse();
   }
 

@@ -119,7 +119,7 @@ class NodeMetricsTest {
       // This edge is in no cluster set. RemoteClusterMetricsTest covers the other case.
       assertThat(family.samples().isEmpty())
           .as("%s", metric)
-          .isEqualTo(metric.name().startsWith("CLUSTER_") || metric == Metric.CAPACITY_USED_RATIO);
+          .isEqualTo(metric.name().startsWith("CLUSTER_"));
       if (metric.type() != Metric.Type.HISTOGRAM) {
         assertThat(family.samples().keySet())
             .allSatisfy(labels -> assertThat(labelNames(labels)).isEqualTo(metric.labels()));

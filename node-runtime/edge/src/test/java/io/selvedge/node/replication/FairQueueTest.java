@@ -16,7 +16,7 @@ class FairQueueTest {
     var taken = new ArrayList<String>();
     while (notifications > 0) {
       assertThat(notifications--).as("notifications in the mailbox").isEqualTo(1);
-      taken.add(queue.take());
+      taken.addAll(queue.take(1));
     }
     return taken;
   }

@@ -97,7 +97,7 @@ class ReportDatagramRouterTest {
     var body =
         ReportMessageCodec.encode(
             new ReportMessage.Ack(fabric.signer(1).key(), 1, 1, HybridTimestamp.ZERO));
-    var ack = SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(0), body);
+    var ack = SignedEnvelope.sign(fabric.signer(0), body);
     for (int i = 0; i < 250; i++) {
       edgeRouter.accept(fabric.address(0), ack);
     }
@@ -123,6 +123,6 @@ class ReportDatagramRouterTest {
 
   private static Bytes hello(Signer signer) {
     var body = ReportMessageCodec.encode(new OpenEpoch(7, 0));
-    return SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, signer, body);
+    return SignedEnvelope.sign(signer, body);
   }
 }

@@ -145,8 +145,7 @@ class ReportGatewayActorTest {
     @Override
     public void send(IpAddress to, Bytes datagram) {
       try {
-        var body =
-            SignedEnvelope.parse(SignedEnvelope.Kind.REPORTS, datagram).open((_, _, _) -> true);
+        var body = SignedEnvelope.parse(datagram).open((_, _, _) -> true);
         if (body != null && ReportMessageCodec.decode(body) instanceof EpochOpened welcome) {
           times.add(welcome.now());
         }

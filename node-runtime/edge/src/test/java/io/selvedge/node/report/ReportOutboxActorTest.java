@@ -199,7 +199,7 @@ class ReportOutboxActorTest {
       var key = fabric.signer(1).key();
       var welcome = new ReportMessage.EpochOpened(key, 1_000, 9, 0, false, HybridTimestamp.ZERO);
       var body = ReportMessageCodec.encode(welcome);
-      var forged = SignedEnvelope.sign(SignedEnvelope.Kind.REPORTS, fabric.signer(1), body);
+      var forged = SignedEnvelope.sign(fabric.signer(1), body);
       for (int i = 0; i < 20; i++) {
         impostor.send(fabric.address(1), forged);
       }
