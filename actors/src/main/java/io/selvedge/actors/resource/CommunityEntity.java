@@ -12,7 +12,7 @@ import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.record.SignedRecordFilters;
 import io.selvedge.replication.record.Signer;
 import java.util.ArrayList;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
@@ -85,7 +85,7 @@ public final class CommunityEntity extends AbstractResourceEntity {
   }
 
   /** Reads the records, because only they are complete after the journal has been restored. */
-  private static SortedSet<RecordSubjectId> publishedMembers(ResourceState state) {
+  private static NavigableSet<RecordSubjectId> publishedMembers(ResourceState state) {
     var members = new TreeSet<RecordSubjectId>();
     SignedRecordFilters.payloads(state.published().all(), Community.class)
         .forEach(part -> members.addAll(part.members()));
