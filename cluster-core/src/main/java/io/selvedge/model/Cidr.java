@@ -116,8 +116,8 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, IpAd
       if (!merged.isEmpty() && merged.last().contains(next)) {
         continue;
       }
-      while (!merged.isEmpty() && merged.last().isOtherHalfOf(next)) {
-        next = of(merged.removeLast().base, next.length - 1);
+      while (!merged.isEmpty() && next.length > 0 && merged.last().equals(next.otherHalf())) {
+        next = merged.removeLast().parent();
       }
       merged.add(next);
     }
@@ -135,8 +135,14 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr>, IpAd
     return widest;
   }
 
-  private boolean isOtherHalfOf(Cidr other) {
-    return length == other.length && length > 0 && of(base, length - 1).contains(other);
+  /** Returns the prefix that is one bit shorter. The length must not be 0. */
+  public Cidr parent() {
+    return of(base, length - 1);
+  }
+
+  /** Returns the other half of {@link #parent}. */
+  public Cidr otherHalf() {
+    return parent().block(length, parent().base.equals(base) ? 1 : 0);
   }
 
   /** Returns the gateway of the first prefix that has the same IP family as the address. */

@@ -19,9 +19,9 @@ final class IncrementalCidrMerger {
   /** Adds a prefix that overlaps none of the others. */
   void add(Cidr prefix) {
     var block = prefix;
-    while (block.length() > 0 && merged.contains(otherHalf(block))) {
-      merged = merged.with(otherHalf(block), false);
-      block = parent(block);
+    while (block.length() > 0 && merged.contains(block.otherHalf())) {
+      merged = merged.with(block.otherHalf(), false);
+      block = block.parent();
     }
     merged = merged.with(block, true);
   }
@@ -30,18 +30,9 @@ final class IncrementalCidrMerger {
   void remove(Cidr prefix) {
     var block = prefix;
     while (!merged.contains(block)) {
-      merged = merged.with(otherHalf(block), true);
-      block = parent(block);
+      merged = merged.with(block.otherHalf(), true);
+      block = block.parent();
     }
     merged = merged.with(block, false);
-  }
-
-  private static Cidr parent(Cidr block) {
-    return Cidr.of(block.base(), block.length() - 1);
-  }
-
-  private static Cidr otherHalf(Cidr block) {
-    var parent = parent(block);
-    return parent.block(block.length(), parent.base().equals(block.base()) ? 1 : 0);
   }
 }

@@ -110,6 +110,9 @@ public sealed interface NodeAgentInputEvent {
    */
   record DriftSuspected() implements NodeAgentInputEvent {}
 
+  /** Routes of paths were deleted, which does not concern the plan's own resources. */
+  record PathRoutesLost() implements NodeAgentInputEvent {}
+
   /** The delay of the last {@link NodeAgentEffect.ScheduleResync} has elapsed. */
   record ResyncDue() implements NodeAgentInputEvent {}
 

@@ -191,6 +191,7 @@ public final class NodeAgentStateMachine {
         scheduler.resync();
         effects.add(new NodeAgentEffect.RecheckPaths());
       }
+      case NodeAgentInputEvent.PathRoutesLost _ -> effects.add(new NodeAgentEffect.RecheckPaths());
       case NodeAgentInputEvent.ResyncDue _ -> scheduler.resync();
       case NodeAgentInputEvent.PathMtuMeasured(var peer, var mtu) ->
           effects.add(new NodeAgentEffect.SetPathMtu(peer, mtu));

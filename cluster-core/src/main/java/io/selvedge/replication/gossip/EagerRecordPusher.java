@@ -113,7 +113,7 @@ final class EagerRecordPusher {
             // A cloud node checks the permissions of its thousands of edges only when it sends.
             .filter(each ->
                 urgent
-                    ? neighbourhood.mayPush(each, index)
+                    ? neighbourhood.mayPush(each, neighbourhood.acl(each), index)
                     : replicated.all()
                         ? neighbourhood.replicates(each, index)
                         : neighbourhood.mayReceive(each, index))

@@ -2,7 +2,6 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.ReplicationScope;
 import io.selvedge.replication.gossip.GossipStateMachine.Effect;
@@ -27,9 +26,6 @@ final class GossipEffects {
   final List<SignedRecord> dropped = new ArrayList<>();
   final List<Effect> others = new ArrayList<>();
   final List<Effect> sends = new ArrayList<>();
-
-  /** The records read for pushes by slot hash, so that each is read once for all neighbours. */
-  final Map<Bytes, List<SignedRecord>> pushed = new HashMap<>();
 
   private final Map<RecipientKey, Collection<GossipNeighbour>> targets = new HashMap<>();
 

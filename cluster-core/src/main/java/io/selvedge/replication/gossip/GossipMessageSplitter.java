@@ -9,7 +9,6 @@ import io.selvedge.replication.index.PerScopeRecordIndex;
 import io.selvedge.replication.index.RecordIndexEntriesForKey;
 import io.selvedge.replication.index.RecordIndexEntry;
 import io.selvedge.replication.index.ReplicationScopeHashSet;
-import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.GossipMessage;
 import io.selvedge.wire.GossipMessage.ListedRecord;
 import io.selvedge.wire.GossipMessage.ScopeDigest;
@@ -136,7 +135,7 @@ public final class GossipMessageSplitter {
     return TARGET_SIZE - GossipDatagram.OVERHEAD - FRAME_BYTES;
   }
 
-  static int space(SignedRecord record) {
+  static int space(Bytes record) {
     return record.size() + 4;
   }
 

@@ -80,6 +80,11 @@ final class GossipNeighbours {
   /** The key of the neighbours that replicate scopes without announcing each. */
   private static final long UNLISTED = CommunityMemberScopes.MEMBERS;
 
+  /** The ticks for which a cloud node reuses the records that it has read from disk for a push. */
+  private static final int BODY_CACHE_TICKS = 20;
+
+  private static final int MAX_CACHED_BODIES = 8_192;
+
   private static final int RANDOM_POLL_TICKS = 2;
 
   /** The number of ticks without changes to records or neighbours after which a node is idle. */
@@ -118,6 +123,8 @@ final class GossipNeighbours {
    * by reconnecting.
    */
   private final Map<RecordSubjectId, GossipResponseRateLimiter> responseBudgets = new HashMap<>();
+
+  private final Map<RecordIndexEntriesForKey, List<Bytes>> bodies = new HashMap<>();
 
   final CommunityMemberScopes members;
   private final TokenBucket total;
@@ -446,10 +453,9 @@ final class GossipNeighbours {
    * fabric's scope, so revocations need not wait until a busy connector has processed the
    * neighbour's announcement.
    */
-  boolean mayPush(GossipNeighbour neighbour, PerScopeRecordIndex index) {
-    return (index.scope() instanceof ReplicationScope.Fabric
-            && acl(neighbour).covers(index.scope()))
-        || mayReceive(neighbour, index);
+  boolean mayPush(GossipNeighbour neighbour, RecordReadPermissions acl, PerScopeRecordIndex index) {
+    return (index.scope() instanceof ReplicationScope.Fabric || replicates(neighbour, index))
+        && acl.covers(index.scope());
   }
 
   /**
@@ -613,6 +619,11 @@ final class GossipNeighbours {
 
   /** Resumes pushing to the neighbours whose send budget was exhausted or whose batch is due. */
   void tick(GossipEffects effects) {
+    if (!replicated.all()
+        || effects.tick % BODY_CACHE_TICKS == 0
+        || bodies.size() > MAX_CACHED_BODIES) {
+      bodies.clear();
+    }
     waiting.addAll(stalled);
     stalled.clear();
     push(true, effects);
@@ -677,6 +688,7 @@ final class GossipNeighbours {
     var batch = new ArrayList<Bytes>();
     int room = GossipMessageSplitter.pushCapacity();
     boolean exports = leastUrgent == GossipPushQueue.EXPORTS;
+    RecordReadPermissions acl = null;
     while (maySend(to, effects)
         && (leastUrgent <= RecordType.URGENT || hasRoutineBudget(effects))
         && (!exports || maySendExports(to, effects))) {
@@ -684,13 +696,14 @@ final class GossipNeighbours {
       if (next == null) {
         break;
       }
-      for (var record : recordsToPush(to, next, effects)) {
+      acl = acl == null ? acl(to) : acl;
+      for (var record : recordsToPush(to, acl, next)) {
         if (!batch.isEmpty() && GossipMessageSplitter.space(record) > room) {
           emitPush(to, batch, exports, effects);
           batch.clear();
           room = GossipMessageSplitter.pushCapacity();
         }
-        batch.add(record.bytes());
+        batch.add(record);
         room -= GossipMessageSplitter.space(record);
       }
     }
@@ -699,13 +712,20 @@ final class GossipNeighbours {
     }
   }
 
-  private List<SignedRecord> recordsToPush(
-      GossipNeighbour to, GossipPushQueue.QueuedRecord slot, GossipEffects effects) {
+  private List<Bytes> recordsToPush(
+      GossipNeighbour to, RecordReadPermissions acl, GossipPushQueue.QueuedRecord slot) {
     var index = records.index(slot.scope());
-    return index == null || !mayPush(to, index)
-        ? List.of()
-        : effects.pushed.computeIfAbsent(
-            slot.slotHash(), hash -> records.records(slot.scope(), hash));
+    var entry = index == null || !mayPush(to, acl, index) ? null : index.entry(slot.slotHash());
+    if (entry == null) {
+      return List.of();
+    }
+    var found = bodies.get(entry);
+    if (found == null || found.size() < entry.entries().size()) {
+      found =
+          records.records(slot.scope(), slot.slotHash()).stream().map(SignedRecord::bytes).toList();
+      bodies.put(entry, found);
+    }
+    return found;
   }
 
   private boolean maySend(GossipNeighbour to, GossipEffects effects) {

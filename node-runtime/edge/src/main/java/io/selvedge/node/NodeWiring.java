@@ -116,7 +116,7 @@ record NodeWiring(
             HostNetworkSettings.sysctls(),
             forwarders,
             new ProbePodNamespace(commands, settings.probeNamespace()),
-            kernel::routingRevision);
+            kernel::hostRevision);
     var nft = new NftDriver(commands, kernel::nftablesRevision);
     var cni =
         new CniDriver(
@@ -141,6 +141,7 @@ record NodeWiring(
             new NftPeerPacketLog(statusRegistry::connect)::desired));
     Runnable suspectDrift = () -> core.accept(new NodeAgentInputEvent.DriftSuspected());
     kernel.onChange(suspectDrift);
+    kernel.onPathRouteLoss(() -> core.accept(new NodeAgentInputEvent.PathRoutesLost()));
     kernel.onForeignRule(probeRate::startFastMode);
     stages.addAll(daemons.workerStages(suspectDrift));
     var relay = daemons.relayBackend();

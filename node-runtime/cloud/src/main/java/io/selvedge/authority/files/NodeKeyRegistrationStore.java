@@ -70,8 +70,9 @@ public record NodeKeyRegistrationStore(Path directory) {
      */
     public SortedMap<String, NodeKeys> approvedKeys(Intent intent) {
       var keys = PersistentSortedMap.copyOf(byNode);
+      var approvals = approvals();
       for (var node : intent.nodes().values()) {
-        if (!approvals().allows(node)) {
+        if (!approvals.allows(node)) {
           keys = keys.with(node.name(), null);
         }
       }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncrementalManifestReader {
   private final ManifestDirectoryReader directory;
+  private final Map<Object, byte[]> contents = new HashMap<>();
   private DirectorySnapshot.Complete files = DirectorySnapshot.Complete.EMPTY;
   private PersistentSortedMap<String, IntentSourceReadResult.Snapshot> parsed =
       PersistentSortedMap.empty();
@@ -36,7 +37,9 @@ public final class IncrementalManifestReader {
 
   /** Returns the same objects as {@link ManifestDirectoryReader#declared()}, in any order. */
   public IntentSourceReadResult declared() {
-    return directory.declared(directory.snapshot(), this::parse);
+    return directory.declared(
+        DirectorySnapshot.of(directory.directory(), ManifestDirectoryReader::isManifest, contents),
+        this::parse);
   }
 
   private IntentSourceReadResult parse(DirectorySnapshot.Complete now) {

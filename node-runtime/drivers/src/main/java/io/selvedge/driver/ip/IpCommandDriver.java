@@ -92,8 +92,8 @@ public final class IpCommandDriver implements HostConfigDriver<KernelIpResource>
    * @param forwarders the names of the devices that must forward packets, until a diff changes this
    *     set
    * @param probe the network namespace of the probe pod
-   * @param revision a {@link NetlinkChangeMonitor#routingRevision}, so that an unchanged host is
-   *     not listed again
+   * @param revision a {@link NetlinkChangeMonitor#hostRevision}, so that an unchanged host is not
+   *     listed again
    */
   public IpCommandDriver(
       CommandRunner commands,

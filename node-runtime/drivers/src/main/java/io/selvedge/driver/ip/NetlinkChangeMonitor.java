@@ -62,7 +62,9 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
 
   private final RoutingEventParser routingEvents;
   private final RoutingEventParser.RoutingListener routingListener = new RoutingHandler();
-  private final NetlinkSubscription routing = new NetlinkSubscription(_ -> true);
+  private final NetlinkSubscription routing =
+      new NetlinkSubscription(
+          events -> !NetlinkMessage.all(events).stream().allMatch(this::isTunnelRoute));
   private final NetlinkSubscription nftables =
       new NetlinkSubscription(events -> NftEvent.mentions(events, RECONCILED_TABLES));
   private volatile @Nullable FileDescriptorPoller poller;
@@ -76,6 +78,8 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
   private final AtomicLong foreignRuleChanges = new AtomicLong();
   private volatile Consumer<NetlinkMessage> deletedRuleListener = _ -> {};
   private volatile Consumer<String> linkListener = _ -> {};
+  private volatile Runnable pathListener = () -> {};
+  private final AtomicBoolean hostDrifted = new AtomicBoolean();
   private final AtomicBoolean notifyScheduled = new AtomicBoolean();
   private volatile long notifiedAt = System.nanoTime();
   private volatile boolean closed;
@@ -115,6 +119,11 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
    */
   public void onChange(Runnable listener) {
     listeners.add(listener);
+  }
+
+  /** Sets the listener that runs instead of {@link #onChange} if only routes of paths were lost. */
+  public void onPathRouteLoss(Runnable listener) {
+    pathListener = listener;
   }
 
   /**
@@ -160,11 +169,23 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
   }
 
   /**
+   * Like {@link #routingRevision}, but ignores the routes that come and go with tunnels, of which a
+   * connector has thousands.
+   */
+  public long hostRevision() {
+    return routing.filteredRevision();
+  }
+
+  private boolean isTunnelRoute(NetlinkMessage message) {
+    return RoutingEventParser.isTunnelRoute(message, routingListener);
+  }
+
+  /**
    * Returns a number like {@link #routingRevision} for the nftables tables {@code selvedge}, {@code
    * selvedge-hosts} and {@code selvedge-peers}.
    */
   public long nftablesRevision() {
-    return nftables.revision();
+    return nftables.filteredRevision();
   }
 
   /**
@@ -229,7 +250,7 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
     }
 
     if (loss) {
-      scheduleNotify();
+      reportDrift();
     }
   }
 
@@ -314,7 +335,7 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
   }
 
   private void onRoutingEventsMissed() {
-    scheduleNotify();
+    reportDrift();
     linkListener.accept("");
   }
 
@@ -330,6 +351,11 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
 
     @Override
     public void onDrift() {
+      reportDrift();
+    }
+
+    @Override
+    public void onPathLoss() {
       scheduleNotify();
     }
 
@@ -373,6 +399,11 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
     }
   }
 
+  private void reportDrift() {
+    hostDrifted.set(true);
+    scheduleNotify();
+  }
+
   private void scheduleNotify() {
     if (notifyScheduled.compareAndSet(false, true)) {
       runAfter(
@@ -399,7 +430,7 @@ public final class NetlinkChangeMonitor implements AutoCloseable {
   private void notifyListeners() {
     countChange();
     if (!closed) {
-      listeners.forEach(Runnable::run);
+      (hostDrifted.getAndSet(false) ? listeners : List.of(pathListener)).forEach(Runnable::run);
     }
   }
 }

@@ -14,10 +14,16 @@ final class NetlinkSubscription {
   private @Nullable Netlink socket;
   private long revision;
 
+  /** The part of the revision that is due to datagrams that have failed the test. */
+  private long ignored;
+
   /** Whether events were lost since the socket was last empty. */
   private boolean overflowed;
 
-  /** Creates a subscription whose revision may ignore the datagrams that fail a test. */
+  /**
+   * Creates a subscription whose {@link #filteredRevision} may ignore the datagrams that fail a
+   * test.
+   */
   NetlinkSubscription(Predicate<ByteBuffer> isCounted) {
     this.isCounted = isCounted;
   }
@@ -32,10 +38,16 @@ final class NetlinkSubscription {
     return socket == null || overflowed || socket.hasNext() ? ++revision : revision;
   }
 
+  /** Like {@link #revision}, but only for the datagrams that pass the test. */
+  synchronized long filteredRevision() {
+    return revision() - ignored;
+  }
+
   /** Reads a datagram from a readable socket. Returns null if events were lost. */
   synchronized @Nullable ByteBuffer next() {
     var datagram = Objects.requireNonNull(socket).next();
-    revision += datagram == null || isCounted.test(datagram) ? 1 : 0;
+    revision++;
+    ignored += datagram == null || isCounted.test(datagram) ? 0 : 1;
     overflowed |= datagram == null;
     return datagram;
   }

@@ -78,6 +78,9 @@ final class RoutingEventParser {
     /** Reports a change that may have broken managed state. */
     void onDrift();
 
+    /** Reports that a route of a path or probe was deleted, usually by this node. */
+    void onPathLoss();
+
     /** Reports a new routing rule of another program, which could divert fabric traffic. */
     void onForeignRule();
 
@@ -180,8 +183,27 @@ final class RoutingEventParser {
     if (deleted) {
       listener.onLoss(table);
     }
+    if (deleted && own && isPathTable(table)) {
+      listener.onPathLoss();
+      return false;
+    }
     boolean connected = onManagedDevice && protocol == RTPROT_KERNEL && table == RT_TABLE_MAIN;
     return own ? deleted : table == HostNetworkSettings.PATH_TABLE || (deleted && connected);
+  }
+
+  /** Returns whether a message is about the route of a path, a probe or an IKE daemon. */
+  static boolean isTunnelRoute(NetlinkMessage message, RoutingListener listener) {
+    if (message.type() != NEW_ROUTE && message.type() != DELETE_ROUTE) {
+      return false;
+    }
+    int table = message.skip(ROUTE_HEADER_BYTES).get(TABLE).nativeNumber(0);
+    return Byte.toUnsignedInt(message.body().get(1)) == IpCommandBatch.PROTOCOL
+        ? isPathTable(table)
+        : listener.isDaemonTable(table);
+  }
+
+  private static boolean isPathTable(int table) {
+    return table == HostNetworkSettings.PATH_TABLE || table == HostNetworkSettings.PROBE_TABLE;
   }
 
   private static boolean rule(NetlinkMessage message, RoutingListener listener) {

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,6 +68,7 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   private IdentityHashMap<IpsecResource.Connection, String> identities = new IdentityHashMap<>();
 
   private volatile @Nullable ViciSubscription callers;
+  private volatile Set<String> remembered = Set.of();
   private int loaded;
 
   /** Whether the daemon had ML-KEM when it was last queried. */
@@ -216,6 +217,7 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
       }
     }
     if (callers == null && !deferred.isEmpty()) {
+      saveCallers(Stream.empty()); // From now on, the listing of SAs updates the file.
       callers = vici.listen(List.of("log"), (_, message) -> loadForCaller(message.text("msg", "")));
     }
     return new HostResourceDiff<>(diff.remove(), add);
@@ -230,14 +232,31 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   /** Returns the last peers that have called. The file is only a hint, and may be lost. */
   private List<String> recentCallers() {
     try {
-      var all = Files.readAllLines(callersFile(), StandardCharsets.ISO_8859_1);
-      var recent = all.subList(Math.max(0, all.size() - MAX_RECENT_CALLERS), all.size());
-      if (all.size() > 2 * MAX_RECENT_CALLERS) {
-        Files.write(callersFile(), recent, StandardCharsets.ISO_8859_1);
-      }
-      return recent;
+      return Files.readAllLines(callersFile(), StandardCharsets.ISO_8859_1);
     } catch (IOException none) {
       return List.of();
+    }
+  }
+
+  /** Saves the connected peers, followed by earlier ones, if one of them is new. */
+  private void rememberCallers(List<IkeSa> sas) {
+    var connected =
+        sas.stream()
+            .filter(each -> !each.initiator() && !each.children().isEmpty())
+            .map(IkeSa::remoteId)
+            .toList();
+    if (!remembered.containsAll(connected) && Files.exists(callersFile())) {
+      remembered = Set.copyOf(connected);
+      saveCallers(connected.stream());
+    }
+  }
+
+  private void saveCallers(Stream<String> latest) {
+    var all = Stream.concat(latest, recentCallers().stream()).distinct();
+    try {
+      Files.write(callersFile(), all.limit(MAX_RECENT_CALLERS).toList());
+    } catch (IOException failed) {
+      LOG.debug("failed to save the connected peers", failed);
     }
   }
 
@@ -254,11 +273,6 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
           if (connection != null) {
             load(connection, charon.esp());
             deferred.remove(caller.group(1));
-            Files.writeString(
-                callersFile(),
-                connection.remoteId() + "\n",
-                StandardOpenOption.CREATE,
-                StandardOpenOption.APPEND);
           }
         } catch (IOException failed) {
           LOG.warn("failed to load the connection to {}: {}", caller.group(1), failed.getMessage());
@@ -410,12 +424,11 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   @Override
   public List<IkeSa> listSas() throws IOException {
     charon.limitQueues();
-    var sas = new ArrayList<IkeSa>();
+    List<IkeSa> sas = List.of();
     try {
-      for (var event : streamSas()) {
-        sas.addAll(IkeSaParser.read(event));
-      }
-      charon.routing().repairIfDue(sas, charon::esp);
+      sas = readSas();
+      charon.routing().repairIfDue(sas, this::readSas, charon::esp);
+      rememberCallers(sas);
       charon.recordPacketCount(
           sas.stream()
               .flatMap(each -> each.children().stream())
@@ -427,6 +440,14 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
       }
       // Without a daemon process there are no SAs. observe() reports why the daemon fails to
       // start.
+    }
+    return sas;
+  }
+
+  private List<IkeSa> readSas() throws IOException {
+    var sas = new ArrayList<IkeSa>();
+    for (var event : streamSas()) {
+      sas.addAll(IkeSaParser.read(event));
     }
     return sas;
   }

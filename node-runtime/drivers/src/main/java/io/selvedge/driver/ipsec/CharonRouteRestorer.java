@@ -4,6 +4,7 @@ package io.selvedge.driver.ipsec;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.failure.FailureReporter;
+import io.selvedge.file.IoSupplier;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.IpAddress;
@@ -90,17 +91,19 @@ public final class CharonRouteRestorer {
     checkRequested.set(false);
   }
 
-  /** Restores the missing routing rule and routes if a check is due. Blocks while running ip(8). */
-  synchronized void repairIfDue(List<IkeSa> listed, Supplier<EspBackend> esp) {
+  /**
+   * Restores the missing routing rule and routes if a check is due. Blocks while running ip(8).
+   *
+   * @param listAgain shows whether a route is missing only because its tunnel has just ended
+   */
+  synchronized void repairIfDue(
+      List<IkeSa> listed, IoSupplier<List<IkeSa>> listAgain, Supplier<EspBackend> esp) {
     if (!startCheckIfDue(System.nanoTime())) {
       return;
     }
-    var routed = new HashSet<Cidr>();
-    if (esp.get().isInDaemon()) { // the daemon installs no routes for an XFRM interface
-      listed.forEach(each -> each.children().forEach(child -> routed.addAll(child.remote())));
-    }
     try {
-      var lost = restore(routed);
+      // The daemon installs no routes for an XFRM interface.
+      var lost = restore(esp.get().isInDaemon() ? destinations(listed) : Set.of(), listAgain);
       reporter.clear();
       if (!lost.isEmpty()) {
         var message =
@@ -112,6 +115,13 @@ public final class CharonRouteRestorer {
     } catch (IOException failure) {
       reporter.occurred("failed to restore the IKE daemon's routes", failure);
     }
+  }
+
+  private static Set<Cidr> destinations(List<IkeSa> sas) {
+    return sas.stream()
+        .flatMap(each -> each.children().stream())
+        .flatMap(child -> child.remote().stream())
+        .collect(Collectors.toSet());
   }
 
   private boolean startCheckIfDue(long now) {
@@ -152,7 +162,8 @@ public final class CharonRouteRestorer {
    * Restores missing routing state, and returns a description of each item that is confirmed to be
    * restored.
    */
-  private List<String> restore(Set<Cidr> routed) throws IOException {
+  private List<String> restore(Set<Cidr> routed, IoSupplier<List<IkeSa>> listAgain)
+      throws IOException {
     var table = Integer.toString(settings.table());
     var priority = Integer.toString(settings.tablePriority());
     var lost = new ArrayList<String>();
@@ -174,6 +185,10 @@ public final class CharonRouteRestorer {
         pendingRoutes.stream().filter(to -> routed.contains(to) && !missing.contains(to)).count();
     if (restored > 0) {
       lost.add("%d routes in table %s".formatted(restored, table));
+    }
+    if (!missing.isEmpty()) {
+      // A needless repair would stall all daemons of a connector, which reinstall every route.
+      missing.retainAll(destinations(listAgain.get()));
     }
     pendingRoutes = missing;
     if (!missing.isEmpty()) {

@@ -20,15 +20,22 @@ import java.util.stream.Stream;
  * Planned elements may overlap, but those of an nftables interval set must not. Not thread-safe.
  */
 final class NftElementIndex {
+  /**
+   * The number of elements above which adjacent pairs are joined. The kernel's time for each packet
+   * and for each change grows with the number of pairs, but single pairs are easier to read.
+   */
+  private static final int MAX_UNJOINED = 128;
+
   /** The elements by the name of their set, their first prefix and their last prefix. */
   private final Map<String, SortedMap<Cidr, SortedMap<Cidr, NftFilterElement>>> bySource =
       new TreeMap<>();
 
   private final SortedSet<Integer> lengths = new TreeSet<>();
+  private int size;
 
   void add(NftFilterElement element) {
     element.tuple().sides().forEach(side -> lengths.add(side.length()));
-    targets(element).put(element.tuple().sides().getLast(), element);
+    size += targets(element).put(element.tuple().sides().getLast(), element) == null ? 1 : 0;
   }
 
   /** Removes an element, and returns whether it was present. */
@@ -39,6 +46,7 @@ final class NftElementIndex {
     if (targets.isEmpty()) {
       sources(element).remove(sides.getFirst());
     }
+    size -= present ? 1 : 0;
     return present;
   }
 
@@ -61,11 +69,31 @@ final class NftElementIndex {
             }
           }
           for (var tuple : uncovered(element)) {
-            var piece = new NftFilterElement(element.set(), tuple);
+            var piece = joined(new NftFilterElement(element.set(), tuple), changes);
             add(piece);
             changes.accept(piece, true);
           }
         });
+  }
+
+  /**
+   * Removes the adjacent pairs that form a wider pair with the given one, and returns that pair.
+   */
+  private NftFilterElement joined(
+      NftFilterElement pair, BiConsumer<NftFilterElement, Boolean> changes) {
+    if (pair.set() == PacketFilterPrefixSet.ALLOWED_PAIRS && size > MAX_UNJOINED) {
+      for (int side = 0; side < 2; side++) {
+        var prefix = pair.tuple().sides().get(side);
+        if (prefix.length() > 0) {
+          var adjacent = pair.with(side, prefix.otherHalf());
+          if (remove(adjacent)) {
+            changes.accept(adjacent, false);
+            return joined(pair.with(side, prefix.parent()), changes);
+          }
+        }
+      }
+    }
+    return pair;
   }
 
   Stream<NftFilterElement> elements() {

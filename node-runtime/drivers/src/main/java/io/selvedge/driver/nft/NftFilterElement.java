@@ -7,6 +7,7 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.PacketFilterResource;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -104,6 +105,12 @@ record NftFilterElement(PacketFilterPrefixSet set, NftSetElementCidrs tuple) {
     var base = IpAddress.of(Arrays.copyOfRange(first, from, to));
     var differences = base.toBigInteger().xor(new BigInteger(1, last, from, to - from));
     return Cidr.of(base, base.bits() - differences.bitLength());
+  }
+
+  NftFilterElement with(int side, Cidr prefix) {
+    var sides = new ArrayList<>(tuple.sides());
+    sides.set(side, prefix);
+    return new NftFilterElement(set, new NftSetElementCidrs(sides));
   }
 
   NftElement encode() {

@@ -81,6 +81,28 @@ class NetlinkChangeMonitorNetnsIT {
     }
   }
 
+  @Test
+  void routesOfTunnelsConcernOnlyThePaths() {
+    node.exec("ip link set lo up");
+    try (var kernel = startMonitor()) {
+      var pathLosses = new AtomicInteger();
+      kernel.onPathRouteLoss(pathLosses::incrementAndGet);
+      kernel.onRouteLoss(220, () -> {});
+      long host = kernel.hostRevision();
+      long routing = kernel.routingRevision();
+
+      node.exec("ip route add 10.244.2.0/24 dev lo table 220 proto static");
+      node.exec("ip route add 10.244.2.0/24 dev lo table 219 proto 83");
+      node.exec("ip route del 10.244.2.0/24 table 219");
+
+      await().until(() -> pathLosses.get() > 0);
+      awaitIdle(kernel);
+      assertThat(changes).hasValue(0);
+      assertThat(kernel.routingRevision()).isNotEqualTo(routing);
+      assertThat(kernel.hostRevision()).isEqualTo(host);
+    }
+  }
+
   /** The first event blocks the monitor's thread, so that the later ones overflow its socket. */
   @Test
   void notifiesListenersOfEventsThatWereLost() {
@@ -112,8 +134,7 @@ class NetlinkChangeMonitorNetnsIT {
     try (var kernel = startMonitor()) {
       var probe = new ProbePodNamespace(counted, node.name() + "-probe");
       var sysctls = new TreeSet<>(List.of("net.ipv4.conf.lo.arp_ignore"));
-      var ip =
-          new IpCommandDriver(counted, sysctls, new TreeSet<>(), probe, kernel::routingRevision);
+      var ip = new IpCommandDriver(counted, sysctls, new TreeSet<>(), probe, kernel::hostRevision);
       var paths = new TunnelRouteDriver(counted, kernel::routingRevision);
       var nft = new NftDriver(counted, kernel::nftablesRevision);
       long firstPass = 0;

@@ -67,6 +67,11 @@ class RoutingEventParserNetnsIT {
           }
 
           @Override
+          public void onPathLoss() {
+            seen.add("path");
+          }
+
+          @Override
           public void onForeignRule() {
             seen.add("foreign");
           }
@@ -121,7 +126,6 @@ class RoutingEventParserNetnsIT {
         "sysctl -qw net.ipv6.conf.all.forwarding=0",
         "sysctl -qw net.ipv4.conf.cni0.rp_filter=1",
         "ip rule del priority 100",
-        "ip route del 10.244.2.0/24 table 219",
         "ip route add 10.244.2.128/25 dev eth0 table 219",
         "ip route del 10.244.3.128/25 table 219"
       })
@@ -148,6 +152,13 @@ class RoutingEventParserNetnsIT {
   @ValueSource(strings = {"table 219 proto 83", "table 220 proto static"})
   void ignoresOwnRoutesIntoTunnels(String table) throws IOException {
     assertThat(eventsOf("ip route add 10.244.9.0/24 dev ipsec0 " + table)).isEmpty();
+  }
+
+  @Test
+  void distinguishesLostPathRouteFromDriftOfTheHost() throws IOException {
+    assertThat(eventsOf("ip route del 10.244.2.0/24 table 219"))
+        .contains("path")
+        .doesNotContain("drift");
   }
 
   @Test

@@ -128,7 +128,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
         IntStream.range(0, CharonIpsecBackend.MAX_PRELOADED)
             .mapToObj(i ->
                 connection(
-                    "right", RIGHT_KEY, "edge" + i, LEFT_KEY.publicKey(), false, RIGHT, LEFT));
+                    "right", RIGHT_KEY, "edge" + i, RIGHT_KEY.publicKey(), false, RIGHT, LEFT));
     var fleet =
         desired(
             RIGHT_KEY.publicKey(),
@@ -140,6 +140,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     untilAsserted(() -> {
       left.initiate(leftToRight());
       assertThat(HostNetworkResource.keys(right.observe())).hasSize(3).contains(caller.key());
+      assertThat(right.listSas()).anyMatch(each -> !each.children().isEmpty());
     });
 
     rightCharon.stop();

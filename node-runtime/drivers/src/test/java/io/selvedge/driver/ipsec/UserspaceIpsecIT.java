@@ -61,7 +61,7 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
     connect();
     leftNamespace.ip("route", "flush", "table", "220");
     leftCharon.routing().requestCheck();
-    leftCharon.routing().repairIfDue(List.of(), this::esp);
+    leftCharon.routing().repairIfDue(List.of(), List::of, this::esp);
 
     await()
         .atMost(Duration.ofSeconds(30))
@@ -73,6 +73,20 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
   }
 
   @Test
+  void doesNotRestoreRoutesOfTunnelsThatHaveJustEnded() throws IOException {
+    connect();
+    var listed = left().listSas();
+    leftNamespace.ip("route", "flush", "table", "220");
+
+    new CharonRouteRestorer(settings("left", leftNamespace), _ -> {})
+        .repairIfDue(listed, List::of, this::esp);
+
+    await()
+        .during(Duration.ofSeconds(2))
+        .until(() -> leftNamespace.exec("", "ip", "route", "show", "table", "220").isBlank());
+  }
+
+  @Test
   void reportsRestoredRoutesOnceAndOnlyAfterRestore() throws IOException {
     connect();
     var messages = new ArrayList<String>();
@@ -80,16 +94,16 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
     var listed = left().listSas();
     leftNamespace.ip("route", "flush", "table", "220");
 
-    routing.repairIfDue(listed, this::esp);
+    routing.repairIfDue(listed, () -> listed, this::esp);
     assertThat(messages).as("messages before the daemon has restored the routes").isEmpty();
     await()
         .atMost(Duration.ofSeconds(30))
         .until(() -> {
-          routing.repairIfDue(listed, this::esp);
+          routing.repairIfDue(listed, () -> listed, this::esp);
           return !messages.isEmpty();
         });
     routing.requestCheck();
-    routing.repairIfDue(listed, this::esp);
+    routing.repairIfDue(listed, () -> listed, this::esp);
 
     assertThat(messages)
         .singleElement()

@@ -3,6 +3,7 @@
 package io.selvedge.driver.nft;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.HostConfigDriver;
@@ -197,6 +198,28 @@ class NftDriverNetnsIT extends NftContract {
     assertApplied(many);
     reconcile(firstPlan());
     assertApplied(firstPlan());
+  }
+
+  @Test
+  void joinsAdjacentPairsAndSplitsThemForARemoval() throws IOException {
+    var many = new ArrayList<PacketFilterResource>(List.of(SKELETON));
+    for (int i = 0; i < 2_048; i++) {
+      var edge = "10.%d.%d.0/24".formatted(128 + i / 256, i % 256);
+      many.addAll(List.of(pair(edge, "10.1.0.0/24"), pair("10.1.0.0/24", edge)));
+    }
+    var driver = openDriver();
+    driver.apply(driver.diff(desired(many)));
+    var removed = pair("10.134.7.0/24", "10.1.0.0/24");
+    many.remove(removed);
+    driver.apply(driver.diff(desired(many)));
+
+    assertApplied(many);
+    try (var nftables = new Nftables(node.commands())) {
+      assertThat(nftables.elements(NftTableName.FILTER, "allowed_pairs4")).hasSizeLessThan(200);
+    }
+    var get = "get element inet selvedge allowed_pairs4 { 10.134.%d.1 . 10.1.0.1 }";
+    nft(get.formatted(6));
+    assertThatThrownBy(() -> nft(get.formatted(7))).hasMessageContaining("No such file");
   }
 
   @Test

@@ -25,8 +25,14 @@ class NftElementIndexProperties {
   @Property
   void mergedElementsAreDisjointAndMatchSamePackets(
       @ForAll("planned") Set<NftFilterElement> first,
-      @ForAll("planned") Set<NftFilterElement> second) {
+      @ForAll("planned") Set<NftFilterElement> second,
+      @ForAll boolean isLarge) {
     var index = new NftElementIndex();
+    // Adjacent pairs are joined only in a large index.
+    for (int i = 0; isLarge && i < 256; i++) {
+      var other = NftSetElementCidrs.of(Cidr.parse("10.1.%d.0/24".formatted(i)));
+      index.add(new NftFilterElement(PacketFilterPrefixSet.LAN, other));
+    }
     var reported = new HashSet<NftFilterElement>();
     for (var added : List.of(first, second)) {
       index.merge(
@@ -36,7 +42,7 @@ class NftElementIndexProperties {
     }
     var planned = new HashSet<>(first);
     planned.addAll(second);
-    var installed = index.elements().toList();
+    var installed = index.elements().filter(each -> each.set().hasPairs()).toList();
     assertThat(installed).containsExactlyInAnyOrderElementsOf(reported);
     assertThat(planned).allMatch(index::covers);
     for (int i = 0; i < installed.size(); i++) {

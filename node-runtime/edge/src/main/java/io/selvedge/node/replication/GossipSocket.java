@@ -11,6 +11,7 @@ import io.selvedge.replication.record.SignedEnvelope;
 import io.selvedge.socket.DatagramListener;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.DatagramChannel;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
 public final class GossipSocket implements DatagramTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
   private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
+
+  /** Room for what a large fleet sends during a garbage collection, if the kernel allows it. */
+  private static final int RECEIVE_BUFFER_BYTES = 2 << 20;
 
   private final InetSocketAddress localAddress;
   private final String name;
@@ -101,7 +105,7 @@ public final class GossipSocket implements DatagramTransport {
     try {
       var opened = DatagramChannel.open();
       try {
-        opened.bind(localAddress);
+        opened.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES).bind(localAddress);
       } catch (IOException bindFailed) {
         opened.close();
         throw bindFailed;
