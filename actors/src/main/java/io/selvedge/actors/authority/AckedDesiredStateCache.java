@@ -32,6 +32,7 @@ public final class AckedDesiredStateCache {
   private final Map<EntityId, Map<Integer, Object>> sections = new HashMap<>();
 
   private final NavigableSet<EntityId> removedServices = new TreeSet<>();
+  private final RoutingBacklog backlog = new RoutingBacklog();
   private IntentVersion version = IntentVersion.NONE;
   private LastRoutingInputs routed = LastRoutingInputs.NONE;
 
@@ -40,7 +41,7 @@ public final class AckedDesiredStateCache {
 
   /**
    * The inputs of the last routing pass. All its commands are acknowledged, except for those of the
-   * pending objects, so the next pass examines only these objects and the changed ones.
+   * pending objects and the backlog, so the next pass examines only these and the changed objects.
    */
   record LastRoutingInputs(
       IntentSnapshot intent,
@@ -53,6 +54,10 @@ public final class AckedDesiredStateCache {
             PersistentSortedMap.empty(),
             FabricInventorySnapshot.EMPTY,
             new IntentTranslationRun.ObjectNames());
+  }
+
+  public RoutingBacklog backlog() {
+    return backlog;
   }
 
   LastRoutingInputs routed() {
@@ -80,7 +85,7 @@ public final class AckedDesiredStateCache {
     sections.clear();
     removedServices.clear();
     notJoined.clear();
-    routed = LastRoutingInputs.NONE;
+    backlog.needsRefill = true;
   }
 
   /**

@@ -172,8 +172,9 @@ public final class IntentToCommandsTranslator {
    * they have already acknowledged.
    */
   public RoutedCommands route(FabricInventorySnapshot directory, AckedDesiredStateCache acked) {
+    var pools = intent.fabric().podPools().stream().map(Intent.PodPool::cidr).toList();
     return isCurrentIn(directory)
-        ? new IntentTranslationRun(snapshot, revoked, directory, cache, acked)
+        ? new IntentTranslationRun(snapshot, pools, revoked, directory, cache, acked)
             .routes(intent.clusterSet().records())
         : new RoutedCommands(List.of(), List.of());
   }

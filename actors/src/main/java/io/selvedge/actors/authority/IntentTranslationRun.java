@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.authority;
 
+import io.selvedge.actors.allocation.NodeKeys;
 import io.selvedge.actors.command.NodeCommand;
 import io.selvedge.actors.command.NodeSpec;
 import io.selvedge.actors.command.RemovalReason;
@@ -14,6 +15,7 @@ import io.selvedge.actors.fabric.FabricInventorySnapshot;
 import io.selvedge.actors.fabric.FabricState.Member;
 import io.selvedge.actors.resource.ResourceCommand;
 import io.selvedge.actors.resource.ResourceCommand.SetMembers;
+import io.selvedge.model.Cidr;
 import io.selvedge.model.CommunityNodeSelector;
 import io.selvedge.model.Intent.CommunityIntent;
 import io.selvedge.model.Intent.NodeIntent;
@@ -40,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Translates a desired state into commands for the node, Community and service entities. A pass
  * examines only the objects that a change since the previous pass may affect, and those whose
- * commands were not acknowledged or caused a problem. An instance is used once.
+ * commands were not acknowledged or caused a problem, and a slice of the {@link RoutingBacklog}. An
+ * instance is used once.
  */
 final class IntentTranslationRun {
   /** The size above which a Community is sent in sections, and only its changes are journaled. */
@@ -53,6 +56,7 @@ final class IntentTranslationRun {
   private static final int MAX_COMMUNITY_BYTES = 12_000;
 
   private final IntentSnapshot intent;
+  private final List<Cidr> podPools;
   private final Set<String> revoked;
   private final FabricInventorySnapshot directory;
   private final IntentTranslationCache cache;
@@ -75,11 +79,13 @@ final class IntentTranslationRun {
 
   IntentTranslationRun(
       IntentSnapshot intent,
+      List<Cidr> podPools,
       Set<String> revoked,
       FabricInventorySnapshot directory,
       IntentTranslationCache cache,
       AckedDesiredStateCache acked) {
     this.intent = intent;
+    this.podPools = podPools;
     this.revoked = revoked;
     this.directory = directory;
     this.cache = cache;
@@ -94,7 +100,13 @@ final class IntentTranslationRun {
    * @param memberships the records of the cluster set, by entity ID
    */
   IntentToCommandsTranslator.RoutedCommands routes(Map<String, Payload> memberships) {
-    var affected = affectedSince(acked.routed());
+    var backlog = acked.backlog();
+    boolean isFirst = acked.routed().directory().equals(FabricInventorySnapshot.EMPTY);
+    var affected = isFirst ? changedSinceGrants() : affectedSince(acked.routed());
+    if (isFirst || backlog.needsRefill) {
+      backlog.refill(affectedSince(AckedDesiredStateCache.LastRoutingInputs.NONE));
+    }
+    backlog.moveSliceTo(affected);
     // Communities come first, so that a removal does not wait for thousands of new grants.
     var communities = route(affected.communities(), this::routeCommunity);
     var pending =
@@ -107,6 +119,29 @@ final class IntentTranslationRun {
     acked.onRouted(
         new AckedDesiredStateCache.LastRoutingInputs(intent, backbone, directory, pending));
     return new IntentToCommandsTranslator.RoutedCommands(outgoing, problems);
+  }
+
+  /** Returns the removed nodes and the changes of Communities that the stored grants show. */
+  private ObjectNames changedSinceGrants() {
+    var names = new ObjectNames();
+    acked
+        .backlog()
+        .grants
+        .forEach((name, grant) -> {
+          boolean removed = !intent.nodes().containsKey(name);
+          var changed = difference(grant.communities(), removed ? Set.of() : communitiesOf(name));
+          names.communities().addAll(changed);
+          if (removed || !changed.isEmpty()) {
+            names.nodes().add(name);
+          }
+        });
+    return names;
+  }
+
+  private static List<String> difference(Set<String> then, Set<String> now) {
+    return Stream.concat(then.stream(), now.stream())
+        .filter(name -> then.contains(name) != now.contains(name))
+        .toList();
   }
 
   private ObjectNames affectedSince(AckedDesiredStateCache.LastRoutingInputs last) {
@@ -124,9 +159,7 @@ final class IntentTranslationRun {
       names.communities().add(name);
       var then = ownMembers(before.communities().get(name));
       var now = ownMembers(intent.communities().get(name));
-      Stream.concat(then.stream(), now.stream())
-          .filter(node -> then.contains(node) != now.contains(node))
-          .forEach(node -> names.nodes().add(node));
+      names.nodes().addAll(difference(then, now));
     }
     for (var entity : directory.changedEntities(last.directory())) {
       if (entity.kind() == EntityKind.COMMUNITY) {
@@ -177,6 +210,10 @@ final class IntentTranslationRun {
       send(entity, new NodeCommand.Remove(directory.intentVersion(), reason));
       return;
     }
+    if (acked.backlog().isPaused && mayRequestAddresses(node)) {
+      acked.backlog().names.nodes().add(name);
+      return;
+    }
     int bytes = communitiesOf(name).stream().mapToInt(each -> each.length() + 3).sum();
     if (bytes > MAX_COMMUNITY_BYTES / 2
         && !isWithin(
@@ -196,6 +233,17 @@ final class IntentTranslationRun {
     var spec =
         new NodeSpec(node, member.revision(), intent.keys().get(name), communitiesOf(name), peers);
     send(entity, new NodeCommand.SetDesiredState(directory.intentVersion(), spec));
+  }
+
+  /** Returns whether a node needs anything from the Fabric entity that its stored grant lacks. */
+  private boolean mayRequestAddresses(NodeIntent node) {
+    var grant = acked.backlog().grants.get(node.name());
+    return grant == null
+        || !grant.roles().equals(node.roles())
+        || !new NodeKeys(grant.recordKey(), grant.ikeKey()).equals(intent.keys().get(node.name()))
+        || !(node.podCidrs().isEmpty()
+            ? grant.podCidrs().stream().allMatch(cidr -> cidr.isWithin(podPools))
+            : node.podCidrs().equals(grant.podCidrs()));
   }
 
   private void checkUid(String name, NodeIntent node, @Nullable Member member) {

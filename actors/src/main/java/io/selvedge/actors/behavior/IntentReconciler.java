@@ -22,18 +22,22 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.ImmutableCopies;
 import io.selvedge.model.Intent;
 import io.selvedge.model.NodeRole;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.PersistentSortedMap;
 import io.selvedge.model.PersistentSortedSet;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordPublicKey;
 import io.selvedge.model.RecordSubjectId;
+import io.selvedge.model.RecordType;
 import io.selvedge.replication.record.SignedRecord;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -58,6 +62,9 @@ public final class IntentReconciler {
 
   private static final int MAX_PASSES = 10;
 
+  /** The number of records or objects of the backlog for which a change may have to wait. */
+  private static final int SLICE = 256;
+
   /**
    * The number of removed Services that are pruned together, because the directory is read again.
    */
@@ -70,6 +77,12 @@ public final class IntentReconciler {
   private final IntentTranslationCache cache = new IntentTranslationCache();
   private final PolicyReconciler policies;
   private FabricInventorySnapshot known = FabricInventorySnapshot.EMPTY;
+
+  /** The stored records that their entities must see before any other command. */
+  private final Map<EntityId, Set<SignedRecord>> unchecked = new TreeMap<>();
+
+  /** Whether the Fabric entity has accepted the last intent, so that the backlog can be routed. */
+  private boolean isAccepted;
 
   public IntentReconciler(EntityClient entities, String cluster, RandomGenerator random) {
     this.entities = entities;
@@ -120,8 +133,9 @@ public final class IntentReconciler {
    * state. Otherwise an entity could sign a new record with a version number that it has already
    * used.
    */
-  public void recoverRecords(Collection<SignedRecord> records)
+  public void recoverRecords(Collection<SignedRecord> stored)
       throws NoReplyException, InterruptedException {
+    var records = new ArrayList<>(stored);
     int eventCount = 1;
     for (int pass = 0; !records.isEmpty() && eventCount > 0 && pass < MAX_PASSES; pass++) {
       eventCount =
@@ -130,9 +144,68 @@ public final class IntentReconciler {
               new TreeSet<>(),
               (_, _) -> {});
       if (eventCount > 0) {
+        // After a loss, nothing is decided until all entities have recovered their records.
+        unchecked.values().forEach(records::addAll);
+        unchecked.clear();
         forceResend();
       }
     }
+  }
+
+  /**
+   * Works like {@link #recoverRecords}, but leaves a large number of records to {@link
+   * #recoverSlice}. Until then, an entity gets its records before its first command, and the nodes
+   * that may request addresses wait.
+   *
+   * @param records includes the grants of all nodes whose changes should not wait
+   */
+  public void startRecovery(Collection<SignedRecord> records)
+      throws NoReplyException, InterruptedException {
+    if (records.size() <= SLICE) {
+      recoverRecords(records);
+      return;
+    }
+    var members = directory().members();
+    var owners = slotOwners(records);
+    boolean lacksNode = false;
+    for (var record : records) {
+      unchecked.computeIfAbsent(owners.of(record.slot()), _ -> new LinkedHashSet<>()).add(record);
+      if (record.type().equals(RecordType.NODE_GRANT)
+          && record.decodePayload() instanceof NodeGrant grant) {
+        acked.backlog().addStored(grant);
+        var member = members.get(grant.name());
+        lacksNode |= member == null || !member.uid().equals(record.subject().uid());
+      }
+    }
+    // The next intent would give a node that the journal has lost another uid.
+    var first = new HashSet<>(unchecked.keySet());
+    if (!lacksNode) {
+      first.removeIf(entity -> entity.kind() != EntityKind.MEMBERSHIP);
+      first.addAll(List.of(cluster, PolicyEntityIds.SNAPSHOT));
+    }
+    recoverEntities(first);
+  }
+
+  /** Continues the work of {@link #startRecovery}, if any remains. */
+  public void recoverSlice() throws NoReplyException, InterruptedException {
+    var slice =
+        MessageChunks.first(unchecked.entrySet().iterator(), each -> each.getValue().size(), SLICE);
+    recoverEntities(slice.stream().map(Map.Entry::getKey).toList());
+  }
+
+  private void recoverEntities(Collection<EntityId> ids)
+      throws NoReplyException, InterruptedException {
+    recoverRecords(
+        ids.stream()
+            .distinct()
+            .flatMap(id -> unchecked.getOrDefault(id, Set.of()).stream())
+            .toList());
+    ids.forEach(unchecked::remove);
+  }
+
+  /** Returns whether {@link #recoverSlice} or {@link #reconcileSlice} must be called again. */
+  public boolean hasBacklog() {
+    return !unchecked.isEmpty() || (isAccepted && !acked.backlog().isEmpty());
   }
 
   /**
@@ -160,6 +233,21 @@ public final class IntentReconciler {
    */
   public SortedSet<Problem> reconcile(DesiredState desired)
       throws NoReplyException, InterruptedException {
+    return reconcile(desired, Integer.MAX_VALUE);
+  }
+
+  /**
+   * Applies the changes of the desired state, and a slice of the objects that have not changed but
+   * must be sent again. The problems are incomplete while {@link #hasBacklog} is true.
+   */
+  public SortedSet<Problem> reconcileSlice(DesiredState desired)
+      throws NoReplyException, InterruptedException {
+    return reconcile(desired, SLICE);
+  }
+
+  private SortedSet<Problem> reconcile(DesiredState desired, int slice)
+      throws NoReplyException, InterruptedException {
+    acked.backlog().startSlice(slice, !unchecked.isEmpty());
     var router =
         new IntentToCommandsTranslator(desired.intent(), desired.keys(), desired.revoked(), cache);
     var problems = new TreeSet<Problem>();
@@ -172,8 +260,9 @@ public final class IntentReconciler {
       eventCount = pass(router, before, desired.localRoutes(), problems);
     } while ((eventCount > 0 || !directory(router).sameVersionAs(before)) && ++passes < MAX_PASSES);
     problems.addAll(acked.problems());
+    isAccepted = router.isCurrentIn(before);
     // Only a pass without events has routed the whole intent at the version of that directory.
-    if (eventCount == 0 && router.isCurrentIn(before)) {
+    if (eventCount == 0 && isAccepted) {
       var removed = acked.takeRemovedServices(PRUNE_BATCH);
       for (var part :
           MessageChunks.of(
@@ -191,7 +280,7 @@ public final class IntentReconciler {
 
   /**
    * Publishes the records for the network policies of a desired state. Call this method after
-   * {@link #reconcile}, so that the nodes have their grants.
+   * {@link #reconcile}, so that the nodes have their grants. The pods wait for the backlog.
    *
    * @param outdated whether another cloud node may know a newer desired state, because this node's
    *     source is unreadable. Only missing records are then published.
@@ -211,7 +300,7 @@ public final class IntentReconciler {
   public PolicyReconciler.Result reconcilePolicies(
       DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
       throws NoReplyException, InterruptedException {
-    return policies.reconcile(desired, directory(), outdated, unconfirmed, now);
+    return policies.reconcile(desired, directory(), outdated, hasBacklog(), unconfirmed, now);
   }
 
   /** Returns the current records that {@link #reconcilePolicies} has published. */
@@ -287,6 +376,7 @@ public final class IntentReconciler {
     }
     var routes = router.route(directory, acked);
     problems.addAll(routes.problems());
+    recoverEntities(routes.outgoing().stream().map(CommandEnvelope::to).toList());
     return sendAll(routes.outgoing(), problems, acked::onReply);
   }
 

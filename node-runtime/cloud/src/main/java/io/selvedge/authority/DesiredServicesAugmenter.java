@@ -55,9 +55,8 @@ final class DesiredServicesAugmenter {
   Intent adjust(Intent desired, Set<String> unknownNodes)
       throws InterruptedException, ExecutionException, TimeoutException {
     if (!resumed) {
-      for (var record : lossCheck.storedRecords()) {
-        if (record.type().equals(RecordType.SERVICE_SPEC)
-            && record.decodePayload() instanceof ServiceSpec part) {
+      for (var record : lossCheck.storedRecords(RecordType.SERVICE_SPEC)) {
+        if (record.decodePayload() instanceof ServiceSpec part) {
           outages.resume(part);
           if (resumesDerivedServices) {
             derivedServices.resume(part);

@@ -52,7 +52,9 @@ import org.slf4j.LoggerFactory;
  * host names again. Each run takes the intent from the {@link IntentLoader}, runs a {@link
  * JournalLossCheck}, completes the intent with the {@link DesiredServicesAugmenter} and the {@link
  * ClusterSetStatePersister}, sends it to the entities, and then runs the {@link PolicyPublisher}.
- * The work is done on a dedicated thread, which may block.
+ * After a restart, every entity must be checked and sent its desired state. That backlog is worked
+ * off in slices, between which changes are applied. The work is done on a dedicated thread, which
+ * may block.
  */
 final class IntentController implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
@@ -104,7 +106,10 @@ final class IntentController implements AutoCloseable {
   private volatile Progress lastProgress = Progress.NONE;
   private volatile boolean initialized;
 
-  /** The uptime at which the running reconciliation started, or null while none runs. */
+  /** Whether the last run has left a backlog, so that its results are incomplete. */
+  private boolean unfinished;
+
+  /** The uptime at which the unfinished reconciliation started, or null if there is none. */
   private volatile @Nullable Duration runningSince;
 
   private volatile Map<String, NodeKeys> deliveredKeys = Map.of();
@@ -297,12 +302,17 @@ final class IntentController implements AutoCloseable {
         }
         try {
           boolean read = loader.hasReadSource() && keys != null;
-          runningSince = Duration.ofNanos(uptimeNanos());
-          reconcile();
-          if (read) {
-            initialized = true;
+          if (!unfinished) {
+            runningSince = Duration.ofNanos(uptimeNanos());
           }
-          updateStatus();
+          unfinished = false;
+          reconcile();
+          if (!unfinished) {
+            if (read) {
+              initialized = true;
+            }
+            updateStatus();
+          }
           wait = nextRunDelay();
           succeeded = true;
           failure.clear();
@@ -322,7 +332,9 @@ final class IntentController implements AutoCloseable {
             resendAt = uptimeNanos() + RESYNC_INTERVAL.toNanos();
           }
         }
-        runningSince = null;
+        if (!unfinished) {
+          runningSince = null;
+        }
       }
     } catch (InterruptedException closed) {
       LOG.debug("closed");
@@ -399,7 +411,22 @@ final class IntentController implements AutoCloseable {
             lossCheck.fabricCidr() == null
                 ? loader.reservedCidrs().withRoutes(HostCidrsInUse.read())
                 : new TreeSet<>());
-    unfulfilled = reconciler.reconcile(state);
+    boolean policiesDelivered;
+    while (true) {
+      var remaining = reconciler.reconcileSlice(state);
+      policiesDelivered =
+          policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
+      if (!reconciler.hasBacklog()) {
+        unfulfilled = remaining;
+        break;
+      }
+      reconciler.recoverSlice();
+      if (wakeUps.availablePermits() > 0 || !lossCheck.isValid()) {
+        unfinished = true;
+        wakeUps.release();
+        return;
+      }
+    }
     for (var node : waiting) {
       unfulfilled.add(
           Problem.error(
@@ -409,8 +436,6 @@ final class IntentController implements AutoCloseable {
               .withCode("capacity")
               .aboutNode(node));
     }
-    boolean policiesDelivered =
-        policies.publish(state, loader.isSourceUnreadable(), loader.unconfirmedKeys());
     policies
         .problems()
         .forEach(each ->

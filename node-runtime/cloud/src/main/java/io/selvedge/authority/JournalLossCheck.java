@@ -73,8 +73,7 @@ final class JournalLossCheck {
    */
   void loadSettings() throws InterruptedException, ExecutionException, TimeoutException {
     if (fabricCidr == null) {
-      int type = RecordType.FABRIC_SETTINGS.number();
-      noteSettings(await(storedRecords.of(authority, entry -> entry.type() == type)));
+      noteSettings(storedRecords(RecordType.FABRIC_SETTINGS));
     }
   }
 
@@ -104,9 +103,14 @@ final class JournalLossCheck {
     lastRunNanos = null;
   }
 
+  /** Returns whether {@link #run} has been called since the last {@link #invalidate}. */
+  boolean isValid() {
+    return lastRunNanos != null;
+  }
+
   /**
-   * Checks the journal for lost records if the check interval has elapsed, and blocks until the
-   * check completes.
+   * Checks the journal for lost records if the check interval has elapsed. A large check continues
+   * in the reconciler's backlog.
    */
   void run()
       throws IntentReconciler.NoReplyException,
@@ -123,15 +127,18 @@ final class JournalLossCheck {
       checked.keySet().removeIf(slot -> Math.floorMod(slot.longAt(0), slices) == slice);
     }
     var slots = new HashSet<Bytes>();
+    // The reconciler needs all grants, including those that the entities have just published.
+    boolean allGrants = lastRunNanos == null;
     var unchecked =
         await(
             storedRecords.of(
                 authority,
                 entry -> {
                   slots.add(entry.slotHash());
-                  return !Objects.equals(entry.hash(), checked.get(entry.slotHash()));
+                  return (allGrants && entry.type() == RecordType.NODE_GRANT.number())
+                      || !Objects.equals(entry.hash(), checked.get(entry.slotHash()));
                 }));
-    reconciler.recoverRecords(unchecked);
+    reconciler.startRecovery(unchecked);
     if (lastRunNanos == null) {
       reconciler.adoptKey();
     }
@@ -140,10 +147,10 @@ final class JournalLossCheck {
     lastRunNanos = now;
   }
 
-  /** Returns the authority's records as the local node agent stores them. */
-  List<SignedRecord> storedRecords()
+  /** Returns the authority's records of one type, as the local node agent stores them. */
+  List<SignedRecord> storedRecords(RecordType type)
       throws InterruptedException, ExecutionException, TimeoutException {
-    return await(storedRecords.of(authority));
+    return await(storedRecords.of(authority, entry -> entry.type() == type.number()));
   }
 
   private static List<SignedRecord> await(CompletionStage<List<SignedRecord>> lookup)

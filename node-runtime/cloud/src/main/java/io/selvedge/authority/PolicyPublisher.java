@@ -25,6 +25,7 @@ final class PolicyPublisher {
   private Backoff backoff = Backoff.between(Duration.ofSeconds(1), Duration.ofSeconds(30));
   private long due = Long.MAX_VALUE;
   private long suspendedUntil;
+  private int failures;
   private Set<Problem> problems = Set.of();
 
   /** Whether the source has delivered objects whose policy records are not all published. */
@@ -54,6 +55,9 @@ final class PolicyPublisher {
       due = suspendedUntil;
       return false;
     }
+    if (failures > 1 && reconciler.hasBacklog()) {
+      return false; // Each failure restarts the loss check, which would otherwise never end.
+    }
     try {
       boolean outdated = !unpublished && sourceUnreadable;
       var result = reconciler.reconcilePolicies(state, outdated, unconfirmed, Instant.now());
@@ -64,6 +68,7 @@ final class PolicyPublisher {
         due = uptimeMillis.getAsLong() + retryAfter.toMillis();
       }
       backoff = backoff.reset();
+      failures = 0;
       problems = result.problems();
       return result.delivered();
     } catch (IntentReconciler.NoReplyException failure) {
@@ -74,6 +79,7 @@ final class PolicyPublisher {
                   "network policies are not published because the authority does not respond",
                   "check its journal"));
       lossCheck.invalidate();
+      failures++;
       suspendedUntil = uptimeMillis.getAsLong() + backoff.pause().toMillis();
       due = suspendedUntil;
       backoff = backoff.doubled();
