@@ -35,6 +35,14 @@ public final class AuthoritySharding implements AkkaClusterComponent {
    */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
+  /**
+   * Starts 50 remembered entities of each kind per second. Akka would start all at once, and a
+   * command would wait for thousands of recoveries. A single cloud node sends every entity a
+   * command when it restarts, whereas a shard that moves must publish its records again soon.
+   */
+  private static final String SINGLE_NODE_SETTINGS =
+      "akka.cluster.sharding.entity-recovery-strategy = constant";
+
   private final JournalDatabase journal;
   private final List<EntityShardingConfig<?>> kinds;
   private final Duration stopTimeout;
@@ -70,6 +78,7 @@ public final class AuthoritySharding implements AkkaClusterComponent {
         .withFallback(
             ConfigFactory.parseMap(
                 Map.of(HmacSerializer.KEY_SETTING, hmacKey.hex()), "entity HMAC key"))
+        .withFallback(ConfigFactory.parseString(journal.isEmbedded() ? SINGLE_NODE_SETTINGS : ""))
         .withFallback(ConfigFactory.parseResources(AuthoritySharding.class, "sharding.conf"))
         .withFallback(JournalJacksonModule.settings());
   }

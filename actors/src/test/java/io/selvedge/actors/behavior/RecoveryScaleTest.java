@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.behavior;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.actors.allocation.NodeKeys;
@@ -94,6 +95,24 @@ class RecoveryScaleTest {
     recover("postgresql", TestJournals.server(POSTGRES.newDatabase(), tempDirectory));
   }
 
+  @Test
+  void answersBeforeASingleCloudNodeHasRecoveredTheOtherEntities() throws Exception {
+    var settings = TestJournals.file(tempDirectory);
+    fill(settings);
+    withCloudNode(settings, (entities, _) -> queryAll(entities));
+    withCloudNode(
+        settings,
+        (entities, granted) -> {
+          await()
+              .atMost(TIMEOUT)
+              .ignoreExceptions()
+              .until(() -> query(entities, NODES - 1).get() != null);
+          await().during(Duration.ofSeconds(3)).until(() -> granted.size() < NODES);
+          queryAll(entities);
+          assertThat(granted).hasSize(NODES);
+        });
+  }
+
   private void recover(String database, JournalSettings settings) throws Exception {
     long events = fill(settings);
     withCloudNode(settings, (entities, _) -> queryAll(entities));
@@ -106,7 +125,7 @@ class RecoveryScaleTest {
                 .until(() -> granted.size() == NODES));
     System.out.printf(
         "FIGURE %s: %d Node entities with %d events recovered %.1f s after"
-            + " the start of their cloud node (target: 10000 in 60 s)%n",
+            + " the start of their cloud node (target for PostgreSQL: 10000 in 60 s)%n",
         database, NODES, events, (System.nanoTime() - started) / 1e9);
   }
 
