@@ -542,7 +542,7 @@
             <configuration>
               <rules>
                 <requireJavaVersion><version>[25,26)</version></requireJavaVersion>
-                <requireMavenVersion><version>[3.9.6,4)</version></requireMavenVersion>
+                <requireMavenVersion><version>[3.10,4)</version></requireMavenVersion>
                 <dependencyConvergence/>
                 <bannedDependencies>
                   <excludes>
