@@ -50,46 +50,47 @@
     <slick.version>3.4.1</slick.version>
     <hikaricp.version>7.1.0</hikaricp.version>
     <lz4.version>1.17.1</lz4.version>
-    <h2.version>2.4.240</h2.version>
+    <h2.version>2.6.260</h2.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <flyway.version>11.20.3</flyway.version>
-    <jackson.version>2.21.4</jackson.version>
-    <pcollections.version>4.0.2</pcollections.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <flyway.version>13.15.0</flyway.version>
+    <jackson.version>2.23.1</jackson.version>
+    <pcollections.version>5.0.0</pcollections.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <!-- ConsoleStaticAssets names these two versions in resource paths. -->
-    <preact.version>10.26.9</preact.version>
+    <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>
-    <asm.version>9.10.1</asm.version>
+    <asm.version>9.11.1</asm.version>
     <!-- Version 8 would add Jackson 3 to the Jackson 2 that Akka uses. -->
-    <kubernetes-client.version>7.9.0</kubernetes-client.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <kubernetes-client.version>7.9.1</kubernetes-client.version>
+    <netty.version>4.2.22.Final</netty.version>
     <jib.version>0.28.1</jib.version>
     <commons-compress.version>1.28.0</commons-compress.version>
-    <cyclonedx.version>12.2.0</cyclonedx.version>
+    <cyclonedx.version>13.5.0</cyclonedx.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <json-schema-validator.version>1.5.9</json-schema-validator.version>
+    <!-- Version 3 needs Jackson 3. -->
+    <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <!-- Version 5 needs Jackson 3. -->
     <jsonschema-generator.version>4.38.0</jsonschema-generator.version>
 
     <junit.version>6.1.3</junit.version>
     <!-- Version 1.10 prints an unsolicited message in every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
-    <selenium.version>4.53.0</selenium.version>
+    <selenium.version>4.55.0</selenium.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <dnsjava.version>3.6.5</dnsjava.version>
+    <dnsjava.version>3.7.1</dnsjava.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- GPL-2.0 with Classpath Exception: for benchmarks only, never shipped. -->
     <jmh.version>1.37</jmh.version>
 
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
   </properties>
 
@@ -493,12 +494,12 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.3</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>5.1.11</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <artifactId>maven-clean-plugin</artifactId>
@@ -506,11 +507,11 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.5.1</version>
           <configuration>
             <!-- Excludes each module's own test configuration from the shared test jar. -->
             <excludes><exclude>junit-platform.properties</exclude><exclude>logback-test.xml</exclude></excludes>
@@ -520,11 +521,11 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
@@ -535,7 +536,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <goals><goal>enforce</goal></goals>
@@ -583,7 +584,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <trimStackTrace>true</trimStackTrace>
           <!-- For ./mvnw test. ./selvedge test has its own runner, which also runs the other groups. -->
@@ -634,7 +635,7 @@
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.11.0</version>
+            <version>3.12.0</version>
             <configuration>
               <java>
                 <includes><include>src/**/*.java</include></includes>

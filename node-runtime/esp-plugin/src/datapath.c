@@ -65,7 +65,7 @@ static enum drop encrypt_next(struct datapath *path, struct sa *sa, struct segme
 // The peer's connection tracking reassembles them.
 static enum drop encrypt_in_fragments(struct datapath *path, struct sa *sa,
                                       struct segmenter *segmenter, bool control, uint64_t now) {
-    uint8_t whole[NARROW_MAX_LENGTH], frame[FRAME_HEADER_LENGTH + NARROW_MTU] = {0};
+    uint8_t whole[NARROW_MAX_LENGTH], frame[FRAME_HEADER_LENGTH + NARROW_MTU] = {};
     struct ip_packet packet = segmenter->packet;
     packet.data = whole;
     packet.length = segmenter_peek(segmenter);

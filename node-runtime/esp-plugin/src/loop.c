@@ -74,7 +74,7 @@ static struct {
     uint8_t frame[FRAME_MAX_LENGTH];
 } loop;
 
-__attribute__((format(printf, 1, 2))) static void report(const char *format, ...) {
+[[gnu::format(printf, 1, 2)]] static void report(const char *format, ...) {
     char message[512];
     va_list arguments;
     va_start(arguments, format);

@@ -216,7 +216,7 @@ void coalescer_flush(struct coalescer *coalescer) {
         return;
     }
     const struct ip_packet *joined = &coalescer->packet;
-    struct virtio_net_hdr header = {0};
+    struct virtio_net_hdr header = {};
     if (coalescer->count > 1) {
         update_headers(joined, joined->protocol, joined->header_length);
         header = (struct virtio_net_hdr){

@@ -93,7 +93,7 @@ static uint16_t get_port(char *key, int fallback) {
     return (uint16_t)lib->settings->get_int(lib->settings, key, fallback, lib->ns);
 }
 
-__attribute__((visibility("default"))) plugin_t *selvedge_esp_plugin_create(void) {
+[[gnu::visibility("default")]] plugin_t *selvedge_esp_plugin_create(void) {
     static plugin_t plugin = {
         .get_name = get_name, .get_features = get_features, .destroy = destroy};
     settings_t *settings = lib->settings;

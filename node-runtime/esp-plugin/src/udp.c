@@ -126,7 +126,7 @@ static void append(struct msghdr *message, int level, int type, const void *valu
 // Sends part of the datagrams in one system call.
 static bool send_part(int fd, const struct udp_datagrams *datagrams, size_t offset, size_t length) {
     struct sockaddr_storage remote;
-    struct ancillary ancillary = {0};
+    struct ancillary ancillary = {};
     struct iovec data = {datagrams->data + offset, length};
     struct msghdr message = {.msg_name = &remote,
                              .msg_namelen = endpoint_to_sockaddr(&datagrams->remote, &remote),
@@ -134,11 +134,11 @@ static bool send_part(int fd, const struct udp_datagrams *datagrams, size_t offs
                              .msg_iovlen = 1,
                              .msg_control = &ancillary};
     if (datagrams->local.address.v6) {
-        struct in6_pktinfo source = {0};
+        struct in6_pktinfo source = {};
         address_store(&datagrams->local.address, &source.ipi6_addr);
         append(&message, SOL_IPV6, IPV6_PKTINFO, &source, sizeof source);
     } else {
-        struct in_pktinfo source = {0};
+        struct in_pktinfo source = {};
         address_store(&datagrams->local.address, &source.ipi_spec_dst);
         append(&message, SOL_IP, IP_PKTINFO, &source, sizeof source);
     }

@@ -153,7 +153,7 @@ static void transmit(const uint8_t *data, size_t length, bool control) {
 // Encrypts any plaintext, including its trailer, without the code under test.
 static struct buffer *seal(uint32_t sequence, const uint8_t *plaintext, size_t length) {
     static struct buffer out;
-    uint8_t nonce[12] = {0};
+    uint8_t nonce[12] = {};
     int written;
     store32(out.data, SPI);
     store32(out.data + 4, sequence);
