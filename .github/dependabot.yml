@@ -21,6 +21,8 @@ updates:
         update-types: ["version-update:semver-major"]
       - dependency-name: "com.github.victools:*"
         update-types: ["version-update:semver-major"]
+      - dependency-name: "com.networknt:*"
+        update-types: ["version-update:semver-major"]
       - dependency-name: "net.jqwik:*"
         versions: ["[1.10,)"]
 

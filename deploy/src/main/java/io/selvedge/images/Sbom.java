@@ -104,7 +104,7 @@ final class Sbom {
             var plugin =
                 component(Component.Type.LIBRARY, purl("generic", "selvedge-esp", version));
             var license = new LicenseChoice();
-            license.setExpression(new Expression("GPL-2.0-or-later"));
+            license.addExpression(new Expression("GPL-2.0-or-later"));
             plugin.setLicenses(license);
             components.add(plugin);
           } else if (each.endsWith("go-modules")) {
@@ -172,7 +172,7 @@ final class Sbom {
   private static Component component(Component.Type type, PackageURLBuilder purl) {
     var component = component(type, purl.getName(), purl.getVersion());
     try {
-      component.setPurl(purl.build());
+      component.setPurl(purl.build().canonicalize());
     } catch (MalformedPackageURLException invalid) {
       throw new IllegalArgumentException(invalid);
     }

@@ -24,7 +24,7 @@ final class ConsoleStaticAssets {
           "svg", "image/svg+xml");
 
   // The versions must match those in the root pom.xml.
-  private static final String PREACT = "/META-INF/resources/webjars/preact/10.26.9/";
+  private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
   private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
 
   private static final Map<String, String> LIBRARIES =

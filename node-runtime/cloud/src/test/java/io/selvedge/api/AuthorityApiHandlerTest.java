@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.SpecVersion;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SpecificationVersion;
 import io.selvedge.actors.audit.MemoryAuditTrail;
 import io.selvedge.json.Json;
 import io.selvedge.node.diagnostics.ApiResponse;
@@ -210,7 +210,7 @@ class AuthorityApiHandlerTest {
     ObjectNode schema = responses.at("/" + code + "/content/application~1json/schema").deepCopy();
     schema.set("components", DOCUMENT.get("components"));
     var problems =
-        JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012)
+        SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
             .getSchema(schema)
             .validate(SampleAuditHistory.json(answer.body()));
     assertThat(problems).as("%s: %s", path, SampleAuditHistory.json(answer.body())).isEmpty();

@@ -3,9 +3,8 @@
 package io.selvedge.node.testing;
 
 import com.networknt.schema.InputFormat;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.SpecVersion;
-import com.networknt.schema.ValidationMessage;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SpecificationVersion;
 import java.util.List;
 
 /** Validates JSON documents against the schemas that ship with Selvedge. */
@@ -18,16 +17,16 @@ public final class JsonSchemas {
     if (stream == null) {
       throw new AssertionError("schema not found: " + schema);
     }
-    return JsonSchemaFactory.getInstance(
-            SpecVersion.VersionFlag.V202012,
-            factory ->
-                factory.schemaMappers(mappers ->
-                    mappers.mapPrefix(
+    return SchemaRegistry.withDefaultDialect(
+            SpecificationVersion.DRAFT_2020_12,
+            registry ->
+                registry.schemaIdResolvers(resolvers ->
+                    resolvers.mapPrefix(
                         "https://selvedge.io/schema/", "classpath:io/selvedge/schema/")))
         .getSchema(stream)
         .validate(document, InputFormat.JSON)
         .stream()
-        .map(ValidationMessage::getMessage)
+        .map(Object::toString)
         .toList();
   }
 }
