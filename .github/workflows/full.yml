@@ -22,6 +22,7 @@ jobs:
       options: --privileged --init
       volumes: ["/lib/modules:/lib/modules:ro"]
     steps:
+      # Debian's older Go downloads the release that each go.mod requires.
       - name: Prepare the host
         run: |
           apt-get update

@@ -31,6 +31,7 @@ jobs:
       image: debian:13
       options: --privileged --init
     steps:
+      # Debian's older Go downloads the release that each go.mod requires.
       - name: Prepare the host
         run: |
           apt-get update

@@ -1,6 +1,6 @@
 module selvedge.io/mcs-api
 
-go 1.23.0
+go 1.27.0
 
 require sigs.k8s.io/mcs-api/conformance v0.5.2
 

@@ -1,6 +1,6 @@
 module selvedge.io/multus-for-tests
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	gopkg.in/k8snetworkplumbingwg/multus-cni.v4/cmd/multus

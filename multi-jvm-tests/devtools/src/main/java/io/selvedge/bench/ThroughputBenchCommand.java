@@ -53,7 +53,7 @@ final class ThroughputBenchCommand extends AbstractBenchCommand {
         .filter(Files::isRegularFile)
         .findFirst()
         .orElseThrow(
-            () -> new LabException("building wireguard-go requires Go; install Go 1.21 or later"))
+            () -> new LabException("building wireguard-go requires Go; install Go 1.27 or later"))
         .toString();
   }
 }
