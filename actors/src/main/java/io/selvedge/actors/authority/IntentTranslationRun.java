@@ -121,20 +121,24 @@ final class IntentTranslationRun {
     return new IntentToCommandsTranslator.RoutedCommands(outgoing, problems);
   }
 
-  /** Returns the removed nodes and the changes of Communities that the stored grants show. */
+  /** Returns the nodes and Communities whose permissions differ from the stored grants. */
   private ObjectNames changedSinceGrants() {
     var names = new ObjectNames();
-    acked
-        .backlog()
-        .grants
-        .forEach((name, grant) -> {
-          boolean removed = !intent.nodes().containsKey(name);
-          var changed = difference(grant.communities(), removed ? Set.of() : communitiesOf(name));
-          names.communities().addAll(changed);
-          if (removed || !changed.isEmpty()) {
-            names.nodes().add(name);
-          }
-        });
+    var grants = acked.backlog().grants;
+    intent.keys().keySet().stream()
+        .filter(name -> !grants.containsKey(name))
+        .forEach(names.nodes()::add);
+    grants.forEach((name, grant) -> {
+      var node = intent.nodes().get(name);
+      var changed = difference(grant.communities(), node == null ? Set.of() : communitiesOf(name));
+      names.communities().addAll(changed);
+      if (node == null
+          || !changed.isEmpty()
+          || !grant.access().equals(node.cloudAccess())
+          || mayRequestAddresses(node)) {
+        names.nodes().add(name);
+      }
+    });
     return names;
   }
 
@@ -211,7 +215,7 @@ final class IntentTranslationRun {
       return;
     }
     if (acked.backlog().isPaused && mayRequestAddresses(node)) {
-      acked.backlog().names.nodes().add(name);
+      acked.backlog().waiting.add(name);
       return;
     }
     int bytes = communitiesOf(name).stream().mapToInt(each -> each.length() + 3).sum();

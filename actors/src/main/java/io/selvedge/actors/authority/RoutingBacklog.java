@@ -6,7 +6,9 @@ import io.selvedge.actors.authority.IntentTranslationRun.ObjectNames;
 import io.selvedge.model.Payload.NodeGrant;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeSet;
 
 /**
  * The objects that have no known change, but whose entities have not acknowledged their desired
@@ -19,7 +21,10 @@ public final class RoutingBacklog {
   /** The stored grants by node name, which show what has changed before the first routing. */
   final Map<String, NodeGrant> grants = new HashMap<>();
 
-  ObjectNames names = new ObjectNames();
+  /** The changed nodes that wait for the end of the journal's check. */
+  final SortedSet<String> waiting = new TreeSet<>();
+
+  private ObjectNames names = new ObjectNames();
   boolean needsRefill;
   boolean isPaused;
   private int budget = Integer.MAX_VALUE;
@@ -40,8 +45,15 @@ public final class RoutingBacklog {
     isPaused = paused;
   }
 
+  public Set<String> waitingNodes() {
+    return Set.copyOf(waiting);
+  }
+
   public boolean isEmpty() {
-    return names.communities().isEmpty() && names.nodes().isEmpty() && names.services().isEmpty();
+    return waiting.isEmpty()
+        && names.communities().isEmpty()
+        && names.nodes().isEmpty()
+        && names.services().isEmpty();
   }
 
   void refill(ObjectNames all) {
@@ -53,6 +65,8 @@ public final class RoutingBacklog {
   void moveSliceTo(ObjectNames routed) {
     if (!isPaused) {
       grants.clear();
+      routed.nodes().addAll(waiting);
+      waiting.clear();
       move(names.communities(), routed.communities());
       move(names.nodes(), routed.nodes());
       move(names.services(), routed.services());

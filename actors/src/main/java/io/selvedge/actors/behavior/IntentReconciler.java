@@ -181,7 +181,7 @@ public final class IntentReconciler {
     var first = new HashSet<>(unchecked.keySet());
     if (!lacksNode) {
       first.removeIf(entity -> entity.kind() != EntityKind.MEMBERSHIP);
-      first.addAll(List.of(cluster, PolicyEntityIds.SNAPSHOT));
+      first.add(cluster);
     }
     recoverEntities(first);
   }
@@ -261,7 +261,7 @@ public final class IntentReconciler {
     } while ((eventCount > 0 || !directory(router).sameVersionAs(before)) && ++passes < MAX_PASSES);
     problems.addAll(acked.problems());
     isAccepted = router.isCurrentIn(before);
-    // Only a pass without events has routed the whole intent at the version of that directory.
+    // Only a pass without events has routed all changes at the version of that directory.
     if (eventCount == 0 && isAccepted) {
       var removed = acked.takeRemovedServices(PRUNE_BATCH);
       for (var part :
@@ -280,7 +280,7 @@ public final class IntentReconciler {
 
   /**
    * Publishes the records for the network policies of a desired state. Call this method after
-   * {@link #reconcile}, so that the nodes have their grants. The pods wait for the backlog.
+   * {@link #reconcile}, so that the nodes have their grants.
    *
    * @param outdated whether another cloud node may know a newer desired state, because this node's
    *     source is unreadable. Only missing records are then published.
@@ -300,7 +300,16 @@ public final class IntentReconciler {
   public PolicyReconciler.Result reconcilePolicies(
       DesiredState desired, boolean outdated, Set<String> unconfirmed, Instant now)
       throws NoReplyException, InterruptedException {
-    return policies.reconcile(desired, directory(), outdated, hasBacklog(), unconfirmed, now);
+    recoverEntities(
+        unchecked.keySet().stream().filter(id -> id.kind() == EntityKind.POLICY).toList());
+    // Without its keys, a node that waits for its grant retains its published pods.
+    var keys = PersistentSortedMap.copyOf(desired.keys());
+    for (var node : acked.backlog().waitingNodes()) {
+      keys = keys.with(node, null);
+    }
+    var granted =
+        new DesiredState(desired.intent(), keys, desired.revoked(), desired.localRoutes());
+    return policies.reconcile(granted, directory(), outdated, unconfirmed, now);
   }
 
   /** Returns the current records that {@link #reconcilePolicies} has published. */

@@ -155,7 +155,7 @@ record PolicyEntityWriter(EntityClient entities, long epoch) {
   }
 
   /** Reads all digests of one revision. Starts again if the revision changes between pages. */
-  PolicyDigests read(EntityId id) throws NoReplyException, InterruptedException {
+  private PolicyDigests read(EntityId id) throws NoReplyException, InterruptedException {
     var all = new TreeMap<String, Bytes>();
     long revision = 0;
     while (true) {

@@ -111,17 +111,10 @@ public final class PolicyReconciler {
     this.merger = new PublishedPolicyMerger(entities);
   }
 
-  /**
-   * Publishes the records of a desired state.
-   *
-   * @param defersPods whether nodes may still lack their grants, or the entities of the pods have
-   *     not been checked for lost records
-   */
   Result reconcile(
       DesiredState desired,
       FabricInventorySnapshot directory,
       boolean outdated,
-      boolean defersPods,
       Set<String> unconfirmed,
       Instant now)
       throws NoReplyException, InterruptedException {
@@ -139,10 +132,6 @@ public final class PolicyReconciler {
       forgetWritten();
     }
     var writer = new PolicyEntityWriter(entities, epoch);
-    // A node that starts to enforce policies waits only seconds for the pods of its peers.
-    if (defersPods && intent.enabled() && !isEnforced(writer)) {
-      return new Result(problems, false, RETRY_DELAY);
-    }
     var rules =
         new PolicyPartsNeededByPods(
             intent.enabled(), intent.listsAllPods(), intent.policies(), intent.namespaces());
@@ -174,8 +163,7 @@ public final class PolicyReconciler {
       }
     }
     try {
-      var pods = groups.update(desired, directory);
-      if (defersPods || !writeGroups(writer, pods, outdated, problems)) {
+      if (!writeGroups(writer, groups.update(desired, directory), outdated, problems)) {
         retryAfter = RETRY_DELAY;
       }
       if (!outdated && !rules.equals(auditedRules)) {
@@ -189,14 +177,6 @@ public final class PolicyReconciler {
       }
     }
     return new Result(problems, true, retryAfter);
-  }
-
-  /** Returns whether the switch is audited as on, which happens after the pods are written. */
-  private boolean isEnforced(PolicyEntityWriter writer)
-      throws NoReplyException, InterruptedException {
-    return auditedRules != null
-        ? auditedRules.enabled()
-        : writer.read(PolicyEntityIds.HISTORY).digests().containsKey(PolicyEntity.ENFORCEMENT);
   }
 
   /** Makes the next reconciliation compare all entities with the desired state. */

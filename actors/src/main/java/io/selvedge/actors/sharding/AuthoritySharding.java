@@ -35,13 +35,9 @@ public final class AuthoritySharding implements AkkaClusterComponent {
    */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Starts 50 remembered entities of each kind per second. Akka would start all at once, and a
-   * command would wait for thousands of recoveries. A single cloud node sends every entity a
-   * command when it restarts, whereas a shard that moves must publish its records again soon.
-   */
+  /** A single cloud node starts its entities by commands, so Akka may take its time. */
   private static final String SINGLE_NODE_SETTINGS =
-      "akka.cluster.sharding.entity-recovery-strategy = constant";
+      "akka.cluster.sharding.entity-recovery-constant-rate-strategy.number-of-entities = 3";
 
   private final JournalDatabase journal;
   private final List<EntityShardingConfig<?>> kinds;

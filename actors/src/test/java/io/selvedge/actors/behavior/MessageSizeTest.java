@@ -100,6 +100,9 @@ class MessageSizeTest {
         .allMatch(problem -> problem.toString().contains("key"));
     reconciler.reconcile(desiredState(NODES / 2, NODES + NODES / 2));
     report(before);
+    before.send(
+        new CommandEnvelope(
+            "beijing", new FabricCommand.RecordRollout("failed", "x".repeat(2_000))));
     before.maxSizes().forEach((kind, size) -> maxSizes.merge(kind, size, Math::max));
 
     var lost = entities();

@@ -188,11 +188,11 @@ public final class NodeAgentStateMachine {
       }
       case NodeAgentInputEvent.ReconcileFailed _ -> scheduler.onFailed();
       case NodeAgentInputEvent.DriftSuspected _ -> {
-        scheduler.resync();
+        scheduler.resync(true);
         effects.add(new NodeAgentEffect.RecheckPaths());
       }
       case NodeAgentInputEvent.PathRoutesLost _ -> effects.add(new NodeAgentEffect.RecheckPaths());
-      case NodeAgentInputEvent.ResyncDue _ -> scheduler.resync();
+      case NodeAgentInputEvent.ResyncDue _ -> scheduler.resync(false);
       case NodeAgentInputEvent.PathMtuMeasured(var peer, var mtu) ->
           effects.add(new NodeAgentEffect.SetPathMtu(peer, mtu));
       case NodeAgentInputEvent.ConnectorForwardingProbed(var connector, var answered) ->

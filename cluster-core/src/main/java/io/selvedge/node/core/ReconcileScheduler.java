@@ -34,6 +34,7 @@ final class ReconcileScheduler {
   private @Nullable ReconcileKind pass;
 
   private boolean driftSuspected;
+  private boolean checkAgainSoon;
   private boolean passQueued;
 
   ReconcileScheduler(Duration interval, Backoff backoff, Consumer<NodeAgentEffect> effects) {
@@ -57,8 +58,13 @@ final class ReconcileScheduler {
     }
   }
 
-  /** Starts a drift check now, or as soon as the running pass has finished. */
-  void resync() {
+  /**
+   * Starts a drift check now, or as soon as the running pass has finished.
+   *
+   * @param reported whether a change was reported, which a driver's cache may still hide
+   */
+  void resync(boolean reported) {
+    checkAgainSoon = reported;
     driftSuspected = true;
     startPass();
   }
@@ -86,7 +92,8 @@ final class ReconcileScheduler {
     applied = plan;
     fullyApplied = plan;
     backoff = backoff.reset();
-    finishPass(interval.multipliedBy(1 + plan.peers().size() / PEERS_PER_INTERVAL));
+    finishPass(
+        interval.multipliedBy(checkAgainSoon ? 1 : 1 + plan.peers().size() / PEERS_PER_INTERVAL));
     return changed;
   }
 

@@ -130,6 +130,8 @@ final class GossipAntiEntropy {
     if (replicated.all()) {
       earlierServices.values().removeIf(replaced -> tick - replaced > SERVICE_LAG_TICKS);
       earlierServices.put(services, tick);
+      earlierServices.remove(
+          digestOf(List.of())); // An edge without any Service does not merely lag.
       services =
           digestOf(
               ReplicationScope.OfService.SHARDS.stream()
@@ -380,7 +382,7 @@ final class GossipAntiEntropy {
   private boolean offerAll(GossipNeighbour to, PerScopeRecordIndex index, GossipEffects effects) {
     to.chargeWork(index.size());
     return index.entries(null, null).stream()
-        .allMatch(entry -> neighbourhood.offerRequested(to, index, entry, effects));
+        .allMatch(entry -> neighbourhood.offerRequested(to, index, entry, true, effects));
   }
 
   void receive(GossipNeighbour from, GossipMessage.VersionListing listing, GossipEffects effects) {
@@ -398,7 +400,7 @@ final class GossipAntiEntropy {
       var listed = remote.remove(entry.slotHash());
       var difference = RecordSyncDecision.between(entry, listed);
       if (difference.missingRemotely() && index != null && neighbourhood.mayReceive(from, index)) {
-        neighbourhood.offerRequested(from, index, entry, effects);
+        neighbourhood.offerRequested(from, index, entry, listing.records().isEmpty(), effects);
       }
       if (difference.missingLocally() && listed != null) {
         addMissing(from, entry.slotHash(), RecordSyncDecision.highest(listed), missing);
@@ -420,7 +422,7 @@ final class GossipAntiEntropy {
       for (var slot : pull.slots()) {
         var entry = index.entry(slot);
         if (entry != null) {
-          neighbourhood.offerRequested(from, index, entry, effects);
+          neighbourhood.offerRequested(from, index, entry, false, effects);
         }
       }
     }

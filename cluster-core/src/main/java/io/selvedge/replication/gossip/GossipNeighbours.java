@@ -538,11 +538,14 @@ final class GossipNeighbours {
   /**
    * Queues a record that the neighbour requested, and charges it to the byte budget for responses
    * to that neighbour. Returns false if the queue is full or the budget is exhausted.
+   *
+   * @param lacksScope whether the neighbour has no record of the scope, which is then not urgent
    */
   boolean offerRequested(
       GossipNeighbour to,
       PerScopeRecordIndex index,
       RecordIndexEntriesForKey entry,
+      boolean lacksScope,
       GossipEffects effects) {
     if (!to.hasResponseBudget(effects.now)) {
       return false;
@@ -553,7 +556,8 @@ final class GossipNeighbours {
       stalled.add(to);
     }
     int sizeBefore = to.pushQueue().size();
-    boolean room = offer(to, index, entry, replicated.all() && !to.hasAgreed());
+    boolean missed = !lacksScope && new RecordType(entry.highest().type()).isUrgent();
+    boolean room = offer(to, index, entry, replicated.all() && !to.hasAgreed() && !missed);
     if (to.pushQueue().size() > sizeBefore) {
       to.chargeResponse(entry.bytes());
     }

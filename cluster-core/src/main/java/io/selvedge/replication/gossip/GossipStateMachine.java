@@ -447,7 +447,7 @@ public final class GossipStateMachine {
     var index = records.index(outdated.scope());
     var entry = index == null ? null : index.entry(outdated.slotHash());
     if (from != null && index != null && entry != null && neighbourhood.mayReceive(from, index)) {
-      neighbourhood.offerRequested(from, index, entry, effects);
+      neighbourhood.offerRequested(from, index, entry, false, effects);
     }
   }
 

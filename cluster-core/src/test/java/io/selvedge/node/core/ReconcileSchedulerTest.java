@@ -54,7 +54,7 @@ class ReconcileSchedulerTest {
   @Test
   void reasonChangeKeepsPendingDriftCheck() {
     scheduler.setDesired(blue);
-    scheduler.resync();
+    scheduler.resync(false);
     scheduler.setDesired(red);
     scheduler.onApplied(blue);
 
@@ -63,7 +63,7 @@ class ReconcileSchedulerTest {
 
   @Test
   void reasonChangeDuringResyncKeepsNextResync() {
-    scheduler.resync();
+    scheduler.resync(false);
     scheduler.setDesired(blue);
     scheduler.onApplied(red);
     scheduler.onApplied(blue);
@@ -73,7 +73,7 @@ class ReconcileSchedulerTest {
 
   @Test
   void reasonChangeAfterFailureRunsFullPass() {
-    scheduler.resync();
+    scheduler.resync(false);
     scheduler.onPartlyApplied(red);
     scheduler.setDesired(blue);
 

@@ -115,6 +115,24 @@ class BusyFleetTest {
   }
 
   @Test
+  void missedChangeOfAPolicyOvertakesFirstDownloads() {
+    var missed = record(POLICIES, RecordType.POLICY_BUCKET);
+    connector.gossip.records().merge(missed);
+    for (int i = 0; i < 300; i++) {
+      connector.gossip.records().merge(service("s" + i, 1));
+    }
+    for (int i = 1; i < EDGES; i++) {
+      connector.receive(TestGossip.peer(i), new GossipMessage.ScopeDigests(null, null, List.of()));
+    }
+
+    var answer =
+        connector.receive(
+            TestGossip.peer(0), new GossipMessage.Pull(POLICIES, List.of(missed.slotHash())));
+
+    assertThat(TestGossip.receiversOf(missed, answer)).containsExactly(TestGossip.peer(0));
+  }
+
+  @Test
   void acceptsOnlyRecentLagInServicesFromEdgeOfAnotherConnector() {
     publish(service("api", 1));
     var earlier =

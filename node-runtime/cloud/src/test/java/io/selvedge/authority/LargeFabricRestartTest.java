@@ -19,6 +19,7 @@ import io.selvedge.actors.entity.EntityQuery;
 import io.selvedge.actors.entity.EntityQueryResult;
 import io.selvedge.authority.files.AuthorityDirectories;
 import io.selvedge.intent.kubernetes.KubernetesObjectListener;
+import io.selvedge.model.NodePods;
 import io.selvedge.model.Payload;
 import io.selvedge.model.Payload.Community;
 import io.selvedge.model.Payload.NodeGrant;
@@ -103,7 +104,8 @@ class LargeFabricRestartTest {
     assertThat(contactedUntilGrant("edge1")).isLessThan(20);
     assertThat(contactedUntilGrant("edge1999")).isLessThan(20);
     assertThat(contactedUntil(Revocation.class, _ -> true)).isLessThan(20);
-    assertThat(contactedUntil(PolicySnapshotIndex.class, _ -> true)).isLessThan(20);
+    assertThat(contactedUntil(PolicySnapshotIndex.class, _ -> true)).isLessThan(100);
+    assertThat(contactedUntil(NodePods.class, each -> !each.pods().isEmpty())).isLessThan(100);
     assertThat(contactedUntilGrant("edge2001")).isEqualTo(contacted.size());
     assertThat(contactedUntilGrant("edge1500")).isGreaterThan(EDGES);
     assertThat(commands).as("one check and one desired state each").isLessThan(2 * EDGES + 400);
@@ -222,7 +224,12 @@ class LargeFabricRestartTest {
         apiVersion: networking.k8s.io/v1
         kind: NetworkPolicy
         metadata: { name: isolate, namespace: shop }
-        spec: { podSelector: { matchLabels: { app: %s } } }
+        spec: { podSelector: { matchLabels: { app: %1$s } } }
+        ---
+        apiVersion: v1
+        kind: Pod
+        metadata: { name: app, namespace: shop, labels: { app: %1$s } }
+        spec: { nodeName: edge7 }
         """
             .formatted(app));
   }

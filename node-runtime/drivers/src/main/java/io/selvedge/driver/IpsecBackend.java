@@ -50,6 +50,11 @@ public interface IpsecBackend extends HostConfigDriver<IpsecResource> {
     return false;
   }
 
+  /** Returns whether {@link #listSas} must be called regularly, to limit the daemon's queues. */
+  default boolean needsPolling() {
+    return false;
+  }
+
   /** Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond. */
   void terminate(long id) throws IOException;
 

@@ -15,6 +15,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -86,12 +87,13 @@ public sealed interface DirectorySnapshot {
    */
   static DirectorySnapshot of(Path directory, Predicate<String> filter, Map<Object, byte[]> cache) {
     // Timestamps are too coarse to reveal a second write soon after the first.
-    var settled = FileTime.from(Instant.now().minusSeconds(5));
+    var settled = FileTime.from(Instant.now().minusSeconds(3));
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       try {
         var before = DirectoryListing.of(directory, filter);
         var files = new TreeMap<String, byte[]>();
         var tooLong = new TreeSet<String>();
+        var settledFiles = new HashMap<Object, byte[]>();
         long totalBytes = 0;
         for (var file : before.files().entrySet()) {
           long size = file.getValue().size();
@@ -105,23 +107,23 @@ public sealed interface DirectorySnapshot {
                 "%s contains more than %d MiB; remove the files that are not needed"
                     .formatted(directory, BYTES_MAX >> 20));
           }
-          var bytes = cache.get(file.getValue());
+          // Unlike the time of modification, the ctime cannot be preserved by a copy.
+          var changed = (FileTime) Files.getAttribute(file.getValue().real(), "unix:ctime");
+          var key = List.of(file.getValue(), changed);
+          var bytes = cache.get(key);
           if (bytes == null) {
             try (var content = Files.newInputStream(directory.resolve(file.getKey()))) {
               bytes = content.readNBytes((int) size);
             }
           }
           files.put(file.getKey(), bytes);
+          if (changed.compareTo(settled) < 0) {
+            settledFiles.put(key, bytes);
+          }
         }
         if (before.equals(DirectoryListing.of(directory, filter))) {
           cache.clear();
-          before
-              .files()
-              .forEach((name, stamp) -> {
-                if (stamp.modified().compareTo(settled) < 0) {
-                  cache.put(stamp, files.get(name));
-                }
-              });
+          cache.putAll(settledFiles);
           return new Complete(files, tooLong);
         }
       } catch (NoSuchFileException gone) {

@@ -3,12 +3,11 @@
 package io.selvedge.intent.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -20,20 +19,16 @@ class DirectorySnapshotTest {
 
   @Test
   void reusesOnlyTheContentOfOldAndUnchangedFiles() throws IOException {
-    var old = Files.writeString(directory.resolve("old"), "1");
-    Files.setLastModifiedTime(old, FileTime.from(Instant.now().minusSeconds(60)));
-    var fresh = Files.writeString(directory.resolve("fresh"), "1");
-    var future = FileTime.from(Instant.now().plusSeconds(600));
-    Files.setLastModifiedTime(fresh, future);
-    var first = read();
+    var file = Files.writeString(directory.resolve("file"), "1");
+    var modified = Files.getLastModifiedTime(file);
+    assertThat(read().files().get("file")).isNotSameAs(read().files().get("file"));
+    await()
+        .untilAsserted(
+            () -> assertThat(read().files().get("file")).isSameAs(read().files().get("file")));
 
-    Files.setLastModifiedTime(Files.writeString(fresh, "2"), future);
-    var second = read();
-    assertThat(second.files().get("old")).isSameAs(first.files().get("old"));
-    assertThat(second.text("fresh")).isEqualTo("2");
+    Files.setLastModifiedTime(Files.writeString(file, "2"), modified);
 
-    Files.writeString(old, "3");
-    assertThat(read().text("old")).isEqualTo("3");
+    assertThat(read().text("file")).isEqualTo("2");
   }
 
   private DirectorySnapshot.Complete read() {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.ipsec;
 
+import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.IpsecBackend;
 import io.selvedge.failure.FailureReporter;
 import io.selvedge.jvici.ViciClient;
@@ -16,7 +17,6 @@ import io.selvedge.plan.HostResourceDiff;
 import io.selvedge.plan.IpsecResource;
 import io.selvedge.plan.PlannedHostResource;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -232,7 +232,7 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   /** Returns the last peers that have called. The file is only a hint, and may be lost. */
   private List<String> recentCallers() {
     try {
-      return Files.readAllLines(callersFile(), StandardCharsets.ISO_8859_1);
+      return Files.readAllLines(callersFile());
     } catch (IOException none) {
       return List.of();
     }
@@ -254,7 +254,8 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   private void saveCallers(Stream<String> latest) {
     var all = Stream.concat(latest, recentCallers().stream()).distinct();
     try {
-      Files.write(callersFile(), all.limit(MAX_RECENT_CALLERS).toList());
+      AtomicFile.write(
+          callersFile(), all.limit(MAX_RECENT_CALLERS).collect(Collectors.joining("\n")));
     } catch (IOException failed) {
       LOG.debug("failed to save the connected peers", failed);
     }
@@ -442,6 +443,11 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
       // start.
     }
     return sas;
+  }
+
+  @Override
+  public boolean needsPolling() {
+    return charon.esp() == EspBackend.LIBIPSEC;
   }
 
   private List<IkeSa> readSas() throws IOException {

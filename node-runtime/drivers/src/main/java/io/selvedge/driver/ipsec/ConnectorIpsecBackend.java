@@ -57,6 +57,11 @@ public final class ConnectorIpsecBackend implements IpsecBackend {
   }
 
   @Override
+  public boolean needsPolling() {
+    return main.needsPolling();
+  }
+
+  @Override
   public void rekey(long child) throws IOException {
     var owningBackend = owningBackend(child);
     if (owningBackend != null) {

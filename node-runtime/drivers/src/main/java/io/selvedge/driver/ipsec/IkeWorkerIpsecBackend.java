@@ -71,8 +71,12 @@ public final class IkeWorkerIpsecBackend implements HostConfigDriver<IpsecResour
   @Override
   public HostResourceDiff<IpsecResource> diff(
       SortedMap<String, PlannedHostResource<IpsecResource>> desired) throws IOException {
-    var diff = HostConfigDriver.super.diff(desired);
-    return desired.isEmpty() ? diff : daemon().deferOffline(diff, desired.values());
+    if (desired.isEmpty()) {
+      return HostConfigDriver.super.diff(desired);
+    }
+    synchronized (daemon()) { // A caller's connection must not be loaded after the observation.
+      return daemon().deferOffline(HostConfigDriver.super.diff(desired), desired.values());
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
+import io.selvedge.driver.IpsecBackend;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.Problem;
 import io.selvedge.model.RecordSubjectId;
@@ -80,6 +81,7 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
   private final NodeStatusRegistry statusRegistry;
   private final BooleanSupplier busy;
   private final LongSupplier millis;
+  private final IpsecBackend relay;
   private final boolean connector;
   private final TunnelPollingThrottle throttle = new TunnelPollingThrottle();
   private boolean postponed;
@@ -101,6 +103,7 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
     this.statusRegistry = statusRegistry;
     this.busy = busy;
     this.millis = millis;
+    this.relay = deps.relay();
     this.connector = deps.direct() == null;
     ticker = new AdaptiveTicker<>(context, timers, new Tick(), TICK, AdaptiveTicker.IDLE_INTERVAL);
     self = context.getSelf();
@@ -220,7 +223,8 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
     boolean quiet = controller.isSettled() && !statusRegistry.floodDetector().hasOffenders();
     if (postponed
         || pending.get()
-        || (quiet ? throttle.isSafetyCheckDue(now) : throttle.isRoutineDue(now))) {
+        || throttle.isSafetyCheckDue(now)
+        || (throttle.isRoutineDue(now) && (!quiet || relay.needsPolling()))) {
       reconcileIfDue();
     }
     ticker.endTick(controller.isIdle());
