@@ -250,6 +250,10 @@ final class GossipNeighbour {
     nextCloudPollTick = 0;
   }
 
+  boolean hasUnansweredPoll() {
+    return unanswered > 0;
+  }
+
   void markPolled(long tick) {
     unanswered++;
     if (unanswered > MAX_UNANSWERED) {

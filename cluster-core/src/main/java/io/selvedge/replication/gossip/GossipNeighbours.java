@@ -313,7 +313,8 @@ final class GossipNeighbours {
                     : CLOUD_POLL_INTERVAL);
     for (var each : cloudNodes) {
       var seen = each.lastSeen();
-      if (each.mayPoll(effects.tick) && (seen == null || !seen.isAfter(since))) {
+      if (each.mayPoll(effects.tick)
+          && (seen == null || !seen.isAfter(since) || each.hasUnansweredPoll())) {
         selected.add(each);
       }
     }
