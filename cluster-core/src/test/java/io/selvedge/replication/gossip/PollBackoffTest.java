@@ -64,6 +64,21 @@ class PollBackoffTest {
     assertThat(countPolls(6, TestGossip.peer(1)).getOrDefault(TestGossip.peer(2), 0)).isPositive();
   }
 
+  @Test
+  void repeatsUnansweredPollOfConnectorAfterBecomingIdle() {
+    node.addNeighbour(1, new NeighbourInfo("cloud", GossipRateLimitTier.CONNECTOR));
+    for (int i = 0; i < GossipNeighbours.IDLE_AFTER_TICKS - 12; i++) {
+      for (var effect : node.tick()) {
+        if (effect instanceof GossipStateMachine.Send(var to, GossipMessage.Summary summary)) {
+          node.receive(to, new GossipMessage.SummaryMatched(summary.digest(), false));
+        }
+      }
+    }
+    assertThat(countPolls(16, null)).containsKey(TestGossip.peer(1));
+
+    assertThat(countPolls(10, null)).containsKey(TestGossip.peer(1));
+  }
+
   private boolean wasRecentlySeenAt(long second) {
     var now = Instant.ofEpochSecond(second);
     return node.gossip.wasSeenWithin(Duration.ofSeconds(5), TestGossip.peer(2), now);

@@ -2,14 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.bench;
 
-import io.selvedge.driver.CommandRunner;
-import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
-import io.selvedge.driver.icmp.IcmpPinger;
-import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
-import io.selvedge.lab.Netns;
 import io.selvedge.model.IpAddress;
 import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.paths.nat.NatDiscovery;
@@ -21,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,8 +24,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -73,8 +69,8 @@ final class FleetWorkload implements AutoCloseable {
 
   private final Lab lab;
   private final int edges;
-  private final Set<Integer> offline = new HashSet<>();
-  private final List<Runnable> probes = new ArrayList<>();
+  private final Set<Integer> offline = ConcurrentHashMap.newKeySet();
+  private final EmulatedProbes probes = new EmulatedProbes();
   private final List<DatagramChannel> sockets = new ArrayList<>();
   private @Nullable FutureTask<Void> loop;
   private volatile boolean closed;
@@ -153,18 +149,26 @@ final class FleetWorkload implements AutoCloseable {
           ConnectorRanker.forReaching(
               Objects.requireNonNull(view.nodeAt(edge.fabricAddress())), view);
       boolean active = i % 10 == 0;
+      int site = i / EDGES_PER_SITE;
+      BooleanSupplier online = () -> !offline.contains(site);
       var purpose = connectors.size() > 1 ? IcmpProber.Purpose.CONNECTOR : IcmpProber.Purpose.PATH;
       for (var id : connectors) {
         var connector = Objects.requireNonNull(view.nodeGrant(id));
-        ping(host, edge.fabricAddress(), connector.fabricAddress(), purpose.periodMillis(!active));
-        ping(
+        probes.start(
+            host,
+            edge.fabricAddress(),
+            connector.fabricAddress(),
+            purpose.periodMillis(!active),
+            online);
+        probes.start(
             host,
             pod,
             Objects.requireNonNull(connector.podCidrs().first().probeAddress()),
-            IcmpProber.Purpose.HEALTH.periodMillis(!active));
+            IcmpProber.Purpose.HEALTH.periodMillis(!active),
+            online);
       }
       if (active) {
-        ping(host, pod, cloudPod, POD_PERIOD_MILLIS);
+        probes.start(host, pod, cloudPod, POD_PERIOD_MILLIS, online);
       }
       var addresses = Objects.requireNonNull(view.fabricSettings()).connectors();
       underlay.add(
@@ -175,32 +179,6 @@ final class FleetWorkload implements AutoCloseable {
     }
     loop = new FutureTask<>(() -> run(tunnels, agents, underlay));
     Thread.ofPlatform().daemon().name("fleet-workload").start(loop);
-  }
-
-  private void ping(Netns host, IpAddress source, IpAddress target, int periodMillis) {
-    var series =
-        new IcmpPinger.PingSeries(
-            new IcmpEchoRequestFormat(source, 0, 0, false),
-            List.of(target),
-            IcmpPinger.PingSeries.ENDLESS,
-            periodMillis,
-            1_000);
-    var pinger =
-        new SocketPinger(CommandRunner.HOST.inNamespace(Path.of("/run/netns", host.name())));
-    int delay = probes.size() * 7_919 % periodMillis;
-    probes.add(
-        pinger.start(
-            series,
-            delay,
-            new IcmpPinger.EchoListener() {
-              @Override
-              public void onEcho(IcmpPinger.EchoResult echo) {}
-
-              @Override
-              public void onEnd(@Nullable IOException failure) {
-                // The comparison with a real edge shows if many series end.
-              }
-            }));
   }
 
   private @Nullable Void run(
@@ -271,8 +249,7 @@ final class FleetWorkload implements AutoCloseable {
   /** Stops the traffic and the changes. The manifests remain. */
   void stop() throws IOException {
     closed = true;
-    probes.forEach(Runnable::run);
-    probes.clear();
+    probes.close();
     var running = loop;
     loop = null;
     if (running != null) {
