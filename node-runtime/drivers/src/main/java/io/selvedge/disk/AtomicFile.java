@@ -69,7 +69,7 @@ public final class AtomicFile {
   private static void write(Path file, byte[] content, ChannelFactory channelFactory)
       throws IOException {
     var directory = directory(file);
-    Files.createDirectories(directory);
+    createDirectories(directory);
     writeAndSync(tempFile(file), content, channelFactory);
     rename(tempFile(file), file);
     sync(directory);
@@ -81,7 +81,7 @@ public final class AtomicFile {
    * short.
    */
   public static void writeAll(Path directory, Map<String, byte[]> files) throws IOException {
-    Files.createDirectories(directory);
+    createDirectories(directory);
     for (var file : files.entrySet()) {
       writeAndSync(tempFile(directory.resolve(file.getKey())), file.getValue(), AtomicFile::create);
     }
@@ -89,6 +89,15 @@ public final class AtomicFile {
       rename(tempFile(directory.resolve(name)), directory.resolve(name));
     }
     sync(directory);
+  }
+
+  /** Creates a directory and its missing parents, so that they survive a crash. */
+  static void createDirectories(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      createDirectories(directory(directory));
+      Files.createDirectories(directory);
+      sync(directory(directory));
+    }
   }
 
   private static Path tempFile(Path file) {

@@ -26,11 +26,12 @@ public record SecretDirectory(Path target) {
   public static SecretDirectory begin(Path target) throws IOException {
     requireAbsent(target);
     var directory = new SecretDirectory(target);
-    Files.createDirectories(directory.parent());
+    AtomicFile.createDirectories(directory.parent());
     if (!Files.isDirectory(directory.stagingDir(), LinkOption.NOFOLLOW_LINKS)) {
       Files.createDirectory(
           directory.stagingDir(),
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      AtomicFile.sync(directory.parent());
     }
     SecretFile.requirePrivate(directory.stagingDir());
     return directory;
