@@ -99,7 +99,7 @@ record CharonLauncher(CharonSettings settings) {
     var owner = process.describePortOwner(port);
     throw new IOException(
         ("the IKE daemon failed to bind UDP port %d, which is in use by %s;"
-                + " stop that process (retrying every %d s)")
+                + " stop and disable it (retrying every %d s)")
             .formatted(
                 port,
                 owner == null ? "a process that has since released it" : owner,

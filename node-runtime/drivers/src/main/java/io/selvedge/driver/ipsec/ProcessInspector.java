@@ -168,14 +168,23 @@ record ProcessInspector(long pid) {
       try {
         if (process.pid() != pid
             && other.openFiles().stream().anyMatch(file -> sockets.contains(file.target()))) {
-          return "process %d (%s)"
-              .formatted(process.pid(), Files.readString(other.proc("comm")).strip());
+          return "process %d (%s)%s"
+              .formatted(
+                  process.pid(),
+                  Files.readString(other.proc("comm")).strip(),
+                  describeUnit(Files.readString(other.proc("cgroup"))));
         }
       } catch (IOException exited) {
         // A process that has exited has no sockets.
       }
     }
     return "another program";
+  }
+
+  /** Names the systemd service of a process, given its file in cgroups(7), if it has one. */
+  static String describeUnit(String cgroups) {
+    var unit = Pattern.compile("(?m)[^/\n]+[.]service$").matcher(cgroups);
+    return unit.find() ? " of the unit " + unit.group() : "";
   }
 
   private record OpenFile(String number, String target) {}
