@@ -27,7 +27,7 @@ for release in "${releases[@]}"; do
   components=main && [ "$release" != noble ] || components=main,universe
   mmdebstrap --quiet --variant=minbase --components=$components --include="$needs,perl,man-db" "$release" "$work/$release"
   cp "$package" "$work/$release/selvedge.deb"
-  run_in_root "$release" dpkg -i /selvedge.deb >"$work/log" 2>&1 && [ -e "$work/$release/usr/lib/selvedge/dist/cloud.jsa" ] || fail "$(<"$work/log")"
+  run_in_root "$release" dpkg -i /selvedge.deb >"$work/log" 2>&1 && [ -e "$work/$release/usr/lib/selvedge/dist/node.jsa" ] || fail "$(<"$work/log")"
   [[ "$(run_in_root "$release" man selvedge-node-install)" = *EXAMPLES* ]] || fail "no man page"
   # The package has no demo, so the checkout's developer tools run it on the installed JVM and jars.
   cp -r target/dist/dev "$work/$release$dist" && cp -r examples/demo "$work/$release/demo"

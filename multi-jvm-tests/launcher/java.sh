@@ -25,7 +25,7 @@ exec_java() {
   if [[ $1 == simulate || "$1 $2" == "bench fleet" ]]; then # These run many nodes in one JVM.
     java+=(-XX:-UseSerialGC -XX:+UseParallelGC -XX:TieredStopAtLevel=4 -XX:MaxRAMPercentage=70)
   fi
-  if [[ $1 == soak || $1 == bench ]]; then
+  if [[ $1 == soak || $1 == bench || "$1 $2" == "node uninstall" ]]; then
     java+=(--enable-native-access=ALL-UNNAMED) # The class archive cannot be used with this option.
   elif [[ -e $dist/cli.jsa ]] && has_archives cli; then
     java+=("-XX:SharedArchiveFile=$dist/cli.jsa")

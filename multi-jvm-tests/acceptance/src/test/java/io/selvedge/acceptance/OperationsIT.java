@@ -307,7 +307,8 @@ class OperationsIT {
         List.of(
             "mkdir",
             "-p",
-            directory + "/" + node + "/system",
+            directory + "/" + node + "/systemd/system",
+            directory + "/" + node + "/systemd/network",
             directory + "/" + node + "/tmpfiles"),
         "");
     return HostState.of(
@@ -348,9 +349,10 @@ class OperationsIT {
                 "-ec",
 """
 mount --make-private "$(findmnt -no TARGET -T /etc)"
-mount --bind $0/system /etc/systemd/system
+mount --bind $0/systemd /etc/systemd
+for each in /etc/NetworkManager /etc/apparmor.d; do [ ! -d $each ] || mount -t tmpfs none $each; done
 mount --bind $0/tmpfiles /etc/tmpfiles.d
-exec "$@"
+SYSTEMD_OFFLINE=1 exec "$@"
 """,
                 directory.resolve(node).toString()));
     command.addAll(JvmCommand.of(DevTools.class.getName(), List.of(arguments)));

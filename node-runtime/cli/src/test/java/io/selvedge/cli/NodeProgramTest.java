@@ -5,11 +5,16 @@ package io.selvedge.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.apply.DemoCloudNode;
+import io.selvedge.driver.CommandRunner;
+import io.selvedge.node.settings.NodeIdentity;
+import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.process.NodeLauncher;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.jar.Attributes;
 import java.util.jar.JarOutputStream;
@@ -63,8 +68,7 @@ class NodeProgramTest {
 
   @Test
   void installedEdgeUsesOnlyEdgeJar() throws IOException {
-    var config = demo.directory().resolve("edge1.conf");
-    Files.writeString(config, Files.readString(demo.config()).replace("cloud1", "edge1"));
+    var config = edgeConfig();
     assertThat(installedCommand(config))
         .isEqualTo(printedCommand(config))
         .contains("-cp %s/edge.jar io.selvedge.AnyMain node ".formatted(dist))
@@ -82,6 +86,46 @@ class NodeProgramTest {
     } finally {
       Files.createFile(jar);
     }
+  }
+
+  @Test
+  void keepsCloudArchiveOnlyOnCloudNode() throws IOException {
+    var script =
+        Files.writeString(
+            directory.resolve("archive"), "#!/bin/sh\necho $1 >>\"${0%/*}/$1.jsa\"\n");
+    Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+    var launcher = new NodeLauncher(directory);
+    launcher.updateCloudArchive(identity(demo.config()), CommandRunner.HOST);
+    launcher.updateCloudArchive(identity(demo.config()), CommandRunner.HOST);
+    assertThat(directory.resolve("cloud.jsa")).as("recorded once").hasContent("cloud");
+    launcher.updateCloudArchive(identity(edgeConfig()), CommandRunner.HOST);
+    assertThat(directory.resolve("cloud.jsa")).doesNotExist();
+  }
+
+  @Test
+  void listsFilesToPurgeUnlessTheyIncludeAnAuthority() throws IOException {
+    assertThat(run("node", "uninstall", "--list-files", "--config", demo.config().toString()))
+        .isNotZero();
+    var config =
+        Files.writeString(
+            directory.resolve("node.conf"),
+            "selvedge.node { name = edge1, data-dir = \"%s/data\", enrollment = \"%1$s/keys\" }"
+                .formatted(directory));
+    assertThat(run("node", "uninstall", "--list-files", "--config", config.toString())).isZero();
+    Files.createDirectory(directory.resolve("data/authority"));
+    assertThat(run("node", "uninstall", "--list-files", "--config", config.toString())).isNotZero();
+    assertThat(out.toString().lines())
+        .containsExactly(directory + "/keys", directory + "/data", config.toString());
+  }
+
+  private static NodeIdentity identity(Path config) throws IOException {
+    return NodeIdentity.load(NodeSettings.load(config).enrollment());
+  }
+
+  private static Path edgeConfig() throws IOException {
+    return Files.writeString(
+        demo.directory().resolve("edge1.conf"),
+        Files.readString(demo.config()).replace("cloud1", "edge1"));
   }
 
   /** Installs the node and returns the {@code ExecStart} command of its systemd unit. */

@@ -3,6 +3,7 @@
 package io.selvedge.process;
 
 import io.selvedge.cli.support.CommandException;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.model.NodeRole;
 import io.selvedge.node.settings.NodeIdentity;
 import java.io.File;
@@ -68,6 +69,24 @@ public record NodeLauncher(Path dist) {
     command.add(file(EDGE_JAR) + (cloud ? File.pathSeparator + file("cloud.jar") : ""));
     command.addAll(List.of(mainClass(), "node", "--config", config.toString()));
     return command;
+  }
+
+  /**
+   * Records the class archive of cloud nodes, which is large, on a cloud node that lacks it, and
+   * deletes it on other nodes. If the recording fails, the node merely starts more slowly. A source
+   * checkout manages its own archives.
+   */
+  public void updateCloudArchive(NodeIdentity node, CommandRunner host) throws IOException {
+    var archive = dist.resolve("cloud.jsa");
+    if (Files.exists(dist.resolve("dev")) || !Files.exists(dist.resolve("archive"))) {
+      return;
+    }
+    if (!node.grant().roles().contains(NodeRole.CLOUD)) {
+      Files.deleteIfExists(archive);
+    } else if (!Files.exists(archive)) {
+      host.attempt(
+          "env", "JAVA_HOME=" + System.getProperty("java.home"), dist + "/archive", "cloud");
+    }
   }
 
   private String mainClass() throws IOException {

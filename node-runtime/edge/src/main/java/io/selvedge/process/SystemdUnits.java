@@ -19,30 +19,32 @@ import java.util.stream.Stream;
  * Writes and removes the systemd configuration of a node's host.
  *
  * <p>The configuration consists of a unit that loads the firewall before any network is up, a unit
- * for the node agent, and a tmpfiles.d rule that frees all pod addresses at boot, because no pod
- * survives a reboot. Drop-in files also prevent the IKE daemon of the strongSwan package, which is
- * enabled by default, from starting and taking the IKE ports.
+ * for the node agent, a unit that protects the firewall while the agent is stopped, and a
+ * tmpfiles.d rule that frees all pod addresses at boot, because no pod survives a reboot. Drop-in
+ * files also prevent other IKE daemons, such as that of the strongSwan package, from starting and
+ * taking the IKE ports.
  *
  * @param root the host's root directory, as seen from this process
  */
 public record SystemdUnits(Path root) {
   private static final String UNIT_DIR = "etc/systemd/system";
-  private static final String DROP_INS = ".service.d";
+
   private static final String NODE_UNIT = "selvedge.service";
   private static final String FILTER_UNIT = "selvedge-filter.service";
 
   private static final Pattern SPECIAL_CHARS = Pattern.compile("[\\s\"'`\\\\$%;&|<>()*?\\[]");
 
-  /** The systemd units that would start a conflicting IKE daemon. */
-  private static final List<String> CONFLICTING_UNITS =
-      List.of("strongswan.service", "strongswan-starter.service", "ipsec.service");
+  /** The services that would start a conflicting IKE daemon. */
+  public static final List<String> IKE_SERVICES =
+      List.of("strongswan", "strongswan-starter", "ipsec", "openiked", "racoon");
 
   /** Maps each {@code .wants} directory to the unit that is linked into it. */
   private static final Map<String, String> WANTS =
       Map.of("sysinit.target.wants", FILTER_UNIT, "multi-user.target.wants", NODE_UNIT);
 
   /**
-   * Writes and enables the systemd units, overwriting existing files.
+   * Writes and enables the systemd units, overwriting existing files. The caller must sync the
+   * links.
    *
    * @param bootFilter the firewall rules file that nft(8) loads at boot
    * @param leases the directory in which the host-local IPAM plugin stores pod addresses; it is
@@ -65,43 +67,28 @@ public record SystemdUnits(Path root) {
     for (var want : WANTS.entrySet()) {
       var link = directory().resolve(want.getKey()).resolve(want.getValue());
       Files.createDirectories(link.getParent());
-      Files.deleteIfExists(link);
-      Files.createSymbolicLink(link, Path.of("..", want.getValue()));
+      if (!Files.isSymbolicLink(link)) {
+        Files.createSymbolicLink(link, Path.of("..", want.getValue()));
+      }
     }
-  }
-
-  /** Returns the enabled units of other IKE daemons, which will no longer start at boot. */
-  public List<String> suppressedUnits() {
-    return CONFLICTING_UNITS.stream()
-        .filter(other ->
-            Files.isSymbolicLink(directory().resolve("multi-user.target.wants").resolve(other)))
-        .toList();
   }
 
   /** Removes the systemd units, and any directories that become empty. */
   public void remove() throws IOException {
     for (var want : WANTS.entrySet()) {
-      var wantsDir = directory().resolve(want.getKey());
-      if (Files.deleteIfExists(wantsDir.resolve(want.getValue())) && isEmpty(wantsDir)) {
-        Files.delete(wantsDir);
-      }
+      delete(directory().resolve(want.getKey(), want.getValue()));
     }
     for (var name : units(Path.of("x"), Path.of("x"), List.of("x")).keySet()) {
-      var file = directory().resolve(name);
-      Files.deleteIfExists(file);
-      var parent = file.getParent();
-      if (parent != null && parent.toString().endsWith(DROP_INS) && isEmpty(parent)) {
-        Files.delete(parent);
-      }
+      delete(directory().resolve(name));
     }
   }
 
-  private static boolean isEmpty(Path directory) throws IOException {
-    if (!Files.isDirectory(directory)) {
-      return false;
-    }
-    try (var files = Files.list(directory)) {
-      return files.findAny().isEmpty();
+  /** Deletes a file, and its directory if that is empty and of a kind that no package owns. */
+  static void delete(Path file) throws IOException {
+    AtomicFile.delete(file);
+    var parent = file.resolveSibling("");
+    if (parent.toString().matches(".*[.](wants|service.d|conf.d)")) {
+      var _ = parent.toFile().delete(); // fails harmlessly if the directory is not empty
     }
   }
 
@@ -112,9 +99,9 @@ public record SystemdUnits(Path root) {
   private static SequencedMap<String, String> units(
       Path bootFilter, Path leases, List<String> command) throws IOException {
     var units = new LinkedHashMap<String, String>();
-    for (var other : CONFLICTING_UNITS) {
+    for (var other : IKE_SERVICES) {
       units.put(
-          other.replace(".service", DROP_INS) + "/selvedge.conf",
+          other + ".service.d/selvedge.conf",
           """
           # Do not start while Selvedge is installed: its IKE daemon needs the same ports.
           [Unit]
@@ -122,7 +109,10 @@ public record SystemdUnits(Path root) {
           """
               .formatted(UNIT_DIR, NODE_UNIT));
     }
-    units.put(FILTER_UNIT, template(FILTER_UNIT).replace("@FILTER@", bootFilter.toString()));
+    for (var name :
+        List.of("selvedge-guard.service.d/guard.sh", "selvedge-guard.service", FILTER_UNIT)) {
+      units.put(name, template(name).replace("@FILTER@", bootFilter.toString()));
+    }
     units.put(
         "../../tmpfiles.d/selvedge.conf",
         """
@@ -130,7 +120,11 @@ public record SystemdUnits(Path root) {
         r! %s/[0-9a-f]*
         """
             .formatted(leases));
-    units.put(NODE_UNIT, template(NODE_UNIT).replace("@COMMAND@", String.join(" ", command)));
+    units.put(
+        NODE_UNIT,
+        template(NODE_UNIT)
+            .replace("@COMMAND@", String.join(" ", command))
+            .replace("@CONFLICTS@", String.join(".servic[e] ", IKE_SERVICES) + ".servic[e]"));
     return units;
   }
 

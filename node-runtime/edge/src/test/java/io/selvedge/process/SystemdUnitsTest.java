@@ -67,6 +67,10 @@ class SystemdUnitsTest {
     write();
     assertThat(Files.readString(system().resolve("strongswan.service.d/selvedge.conf")))
         .contains("ConditionPathExists=!/etc/systemd/system/selvedge.service");
+    assertThat(system().resolve("selvedge.service"))
+        .content()
+        .contains("systemctl stop strongswan.servic[e] ")
+        .doesNotContainPattern("(?m)^Conflicts=");
   }
 
   @Test

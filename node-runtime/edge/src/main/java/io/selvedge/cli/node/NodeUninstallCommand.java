@@ -5,9 +5,13 @@ package io.selvedge.cli.node;
 import io.selvedge.cli.support.CliCommand;
 import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.DryRunOption;
+import io.selvedge.cli.support.ExitCode;
+import io.selvedge.driver.CommandRunner;
 import io.selvedge.node.install.CniDirectoryDetector;
 import io.selvedge.node.install.HostInstaller;
+import io.selvedge.node.settings.NodeIdentity;
 import io.selvedge.node.settings.NodeSettings;
+import io.selvedge.process.HostServices;
 import io.selvedge.process.SystemdUnits;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +50,10 @@ final class NodeUninstallCommand extends CliCommand {
               + " stores the fabric's authority, whose directory is never deleted.")
   private boolean purge;
 
+  /** Prints what a purge would delete, for the Debian package, and changes nothing. */
+  @Option(names = "--list-files", hidden = true)
+  private boolean listFiles;
+
   @Override
   public Integer call() throws IOException {
     var settings = node.settings();
@@ -53,18 +61,23 @@ final class NodeUninstallCommand extends CliCommand {
     var next = new ArrayList<String>();
     try (var _ = node.lockDataDir()) {
 
+      if (listFiles) {
+        files(settings).forEach(out()::println);
+        return ExitCode.DONE.code();
+      }
       if (dryRun.isSet()) {
         return dryRun.report(
             out(),
             "would remove Selvedge's tunnels, network interfaces, routes, firewall"
                 + " rules, CNI conflist and systemd units",
-            (purge && !settings.all().hasPath("intent")
-                    ? "would delete %s and %s"
-                    : "would keep %s and %s")
+            (purge && !hasAuthority(settings) ? "would delete %s and %s" : "would keep %s and %s")
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
+      var services = new HostServices(Path.of("/"), CommandRunner.HOST);
+      services.systemctl("stop", "selvedge-filter"); // Its guard would restore the firewall.
       HostInstaller.remove(CniDirectoryDetector.detect(settings));
-      new SystemdUnits(Path.of("/")).remove();
+      new SystemdUnits(services.root()).remove();
+      services.remove();
       next.add("install another network plugin, then restart the pods on this host");
       if (purge) {
         next.add(purge(settings));
@@ -74,32 +87,40 @@ final class NodeUninstallCommand extends CliCommand {
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
     }
+
     return done(
         "removed Selvedge's tunnels, network interfaces, routes, firewall"
             + " rules, CNI conflist and systemd units",
         next);
   }
 
-  /**
-   * Deletes the node's files and returns a hint for the user. The configuration file is deleted
-   * last, because it contains the paths of the other files.
-   */
-  private String purge(NodeSettings settings) throws IOException {
+  /** Returns whether the node runs an authority, or still has the files of a previous authority. */
+  private static boolean hasAuthority(NodeSettings settings) {
+    return settings.all().hasPath("intent")
+        || Files.exists(settings.enrollment().resolve(NodeIdentity.AUTHORITY_KEY))
+        || Files.exists(settings.dataDir().resolve("authority"));
+  }
 
-    if (settings.all().hasPath("intent")) {
+  /**
+   * Returns the files that a purge deletes. The configuration file is last, because it contains the
+   * paths of the other files.
+   */
+  private List<Path> files(NodeSettings settings) {
+    if (hasAuthority(settings)) {
       throw CommandException.refused(
-          ("the node was uninstalled, but its files were not purged"
-                  + " because it stores the fabric's authority in %s. To delete the"
-                  + " whole fabric, remove that directory, %s, %s and %s")
-              .formatted(
-                  settings.all().getString("intent.state"),
-                  settings.enrollment(),
-                  settings.dataDir(),
-                  node.config()));
+          ("the node's files are never purged, because this host stores the fabric's authority. To"
+                  + " delete the whole fabric, remove the authority's directory, %s, %s and %s")
+              .formatted(settings.enrollment(), settings.dataDir(), node.config()));
     }
-    HostInstaller.delete(settings.enrollment());
-    HostInstaller.delete(settings.dataDir());
-    Files.delete(node.config());
+    return List.of(
+        settings.enrollment().toAbsolutePath(), settings.dataDir().toAbsolutePath(), node.config());
+  }
+
+  /** Deletes the node's files and returns a hint for the user. */
+  private String purge(NodeSettings settings) throws IOException {
+    for (var file : files(settings)) {
+      HostInstaller.delete(file);
+    }
     for (var path : List.of(settings.dataDir().toAbsolutePath(), node.config())) {
       var directory = path.resolveSibling("");
       if (directory.endsWith("selvedge")) {
