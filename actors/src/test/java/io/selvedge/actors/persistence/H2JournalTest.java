@@ -5,6 +5,8 @@ package io.selvedge.actors.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
+import akka.persistence.jdbc.db.SlickExtension;
+import akka.persistence.jdbc.db.SlickExtensionImpl;
 import akka.persistence.jdbc.query.javadsl.JdbcReadJournal;
 import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
@@ -12,6 +14,7 @@ import com.typesafe.config.ConfigFactory;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,12 +101,7 @@ class H2JournalTest extends JournalDatabaseContract {
         var connection = journal.reads().getConnection();
         var statement = connection.createStatement()) {
       statement.execute("SET QUERY_STATISTICS TRUE");
-      var kit =
-          ActorTestKit.create(
-              journal
-                  .settings()
-                  .withFallback(ConfigFactory.parseString("akka.actor.provider = local"))
-                  .withFallback(ConfigFactory.load()));
+      var kit = testKit(journal);
       try {
         PersistenceQuery.get(kit.system())
             .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier())
@@ -122,6 +120,36 @@ class H2JournalTest extends JournalDatabaseContract {
         assertThat(rows.getString(1)).contains("\"event_id\" > ?", "\"event_id\" <= ?");
       }
     }
+  }
+
+  /** Slick loses a task that starts a thread while all of its connections are in use. */
+  @Test
+  void startsNoDatabaseThreadForATask(@TempDir Path directory) throws Exception {
+    try (var journal = open(directory)) {
+      var kit = testKit(journal);
+      try {
+        var config = kit.system().settings().config().getConfig("jdbc-journal");
+        var database =
+            ((SlickExtensionImpl) SlickExtension.get(kit.system())).database(config).database();
+        var threads = Thread.getAllStackTraces().keySet();
+
+        var thread =
+            CompletableFuture.supplyAsync(
+                Thread::currentThread, database.executor().executionContext()::execute);
+
+        assertThat(thread.get()).isIn(threads);
+      } finally {
+        kit.shutdownTestKit();
+      }
+    }
+  }
+
+  private static ActorTestKit testKit(JournalDatabase journal) {
+    return ActorTestKit.create(
+        journal
+            .settings()
+            .withFallback(ConfigFactory.parseString("akka.actor.provider = local"))
+            .withFallback(ConfigFactory.load()));
   }
 
   /** Every write is synced, so each additional write would delay all entities. */
