@@ -217,6 +217,11 @@ static void report_drops(void) {
                      loop.path.drops[i]);
         }
     }
+    FILE *file = loop.config.drop_file ? fopen(loop.config.drop_file, "we") : NULL;
+    if (file) {
+        fputs(counts, file);
+        fclose(file);
+    }
     report("packets dropped since the start:%s", counts);
     loop.reported_drops += unreported_drops();
     loop.next_report = loop.now + REPORT_SECONDS;

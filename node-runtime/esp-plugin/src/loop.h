@@ -13,6 +13,7 @@ struct loop_config {
     int mtu;
     uint16_t ike_port, nat_port; // 0 lets the kernel choose
     uint16_t nested_port;        // the UDP port of ESP inside the tunnels, or 0
+    const char *drop_file;       // receives the drop counters with each report, or NULL
     bool offload;
 
     // The callbacks run in the loop's thread, and must neither block nor call loop_lock.

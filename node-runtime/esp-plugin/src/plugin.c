@@ -107,6 +107,7 @@ static uint16_t get_port(char *key, int fallback) {
         .ike_port = get_port("%s.port", IKEV2_UDP_PORT),
         .nat_port = get_port("%s.port_nat_t", IKEV2_NATT_PORT),
         .nested_port = get_port(SETTING("nested_port"), 0),
+        .drop_file = settings->get_str(settings, SETTING("drop_file"), NULL, lib->ns),
         .offload = settings->get_bool(settings, SETTING("offload"), true, lib->ns),
         .ike_received = ike_socket_enqueue,
         .sa_expired = ipsec_sa_expired,

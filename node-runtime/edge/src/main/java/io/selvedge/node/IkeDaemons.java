@@ -59,13 +59,12 @@ record IkeDaemons(
               CharonSettings.connector(settings.dataDir(), settings.charon()), esp, null, onRepair);
       var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
       var last = main;
-      var workerEsp =
-          (esp == EspBackend.AUTO && main.selection().isFallback()) ? EspBackend.USERSPACE : esp;
+
       for (var worker : IkeWorkerDaemon.ALL) {
         last =
             new CharonSupervisor(
                 CharonSettings.worker(settings.dataDir(), settings.charon(), worker),
-                workerEsp,
+                esp,
                 last,
                 onRepair);
         workers.put(worker, last);

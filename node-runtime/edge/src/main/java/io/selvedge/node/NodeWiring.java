@@ -12,6 +12,8 @@ import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.NetlinkChangeMonitor;
 import io.selvedge.driver.ip.ProbePodNamespace;
 import io.selvedge.driver.ip.TunnelRouteDriver;
+import io.selvedge.driver.ipsec.CharonSettings;
+import io.selvedge.driver.ipsec.EspDropCounters;
 import io.selvedge.driver.nft.BootFirewallDriver;
 import io.selvedge.driver.nft.FirewallDropLog;
 import io.selvedge.driver.nft.NftDriver;
@@ -143,6 +145,9 @@ record NodeWiring(
     kernel.onChange(suspectDrift);
     kernel.onPathRouteLoss(() -> core.accept(new NodeAgentInputEvent.PathRoutesLost()));
     kernel.onForeignRule(probeRate::startFastMode);
+    statusRegistry
+        .espDrops()
+        .set(() -> EspDropCounters.read(CharonSettings.all(settings.dataDir(), settings.charon())));
     stages.addAll(daemons.workerStages(suspectDrift));
     var relay = daemons.relayBackend();
     stages.add(HostReconcileStage.dependent("ipsec", relay, NodeNetworkPlan::relay));

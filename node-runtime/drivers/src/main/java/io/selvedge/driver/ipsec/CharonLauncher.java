@@ -44,6 +44,7 @@ record CharonLauncher(CharonSettings settings) {
     SecretFile.createDirectories(settings.directory());
     Files.writeString(settings.configuration(), settings.renderConfig(esp));
     Files.deleteIfExists(settings.socket());
+    Files.deleteIfExists(settings.dropCounters());
     var command = new ArrayList<>(List.of("setsid"));
     command.addAll(settings.launcher());
     var plugin = esp.backend() == EspBackend.USERSPACE ? settings.checkoutPlugin() : null;

@@ -193,6 +193,11 @@ public record CharonSettings(
     return directory.resolve("charon.out");
   }
 
+  /** Returns the file to which the ESP plugin writes its drop counters, at most once a minute. */
+  Path dropCounters() {
+    return directory.resolve("drops");
+  }
+
   Path pid() {
     return directory.resolve("charon.pid");
   }
@@ -240,6 +245,12 @@ public record CharonSettings(
     %sswanctl {
         load = random
     }
+    charon-systemd {
+      # The journal would only repeat the log file.
+      journal {
+        default = -1
+      }
+    }
     charon {
       load_modular = no
       # Prefer aesni: openssl looks up the cipher for each packet. It is the fallback on ARM.
@@ -286,6 +297,7 @@ public record CharonSettings(
           device = %s
           mtu = %d
           nested_port = %d
+          drop_file = %s
         }
       }
       filelog {
@@ -316,6 +328,7 @@ public record CharonSettings(
             device,
             HostNetworkSettings.TUNNEL_MTU,
             HostNetworkSettings.END_TO_END_PORT,
+            dropCounters(),
             log());
   }
 }

@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class CharonSupervisor {
   private static final Logger LOG = LoggerFactory.getLogger(CharonSupervisor.class);
+  private final FailureReporter kernel =
+      new FailureReporter(
+          "kernel-esp", "restore the modules xfrm_interface, esp4 and esp6, and reboot");
   private final FailureReporter plugin =
       new FailureReporter("esp-plugin", "check the daemon's log, and restart the IKE daemons");
 
@@ -234,7 +237,9 @@ public final class CharonSupervisor {
       return esp.backend() == EspBackend.KERNEL ? launcher.launch(esp) : launchLibipsec(esp);
     }
     var reason = "the host's strongSwan lacks the ESP plugin of the container images";
-    if (!settings.isHostDaemon() || settings.checkoutPlugin() != null) {
+    boolean hasPlugin = !settings.isHostDaemon() || settings.checkoutPlugin() != null;
+    // One failure may be temporary, and the fallback lasts as long as the daemon.
+    for (int attempt = 1; hasPlugin && attempt <= 2; attempt++) {
       try {
         var started = launcher.launch(esp);
         plugin.clear();
@@ -244,8 +249,10 @@ public final class CharonSupervisor {
           throw failure; // The daemon is only slow to start.
         }
         reason = "the ESP plugin failed to start: " + log().pluginFailure();
-        plugin.persists("using the slower libipsec, because " + reason, null);
       }
+    }
+    if (hasPlugin) {
+      plugin.persists("using the slower libipsec, because " + reason, null);
     }
     return launchLibipsec(esp.fallBackTo(EspBackend.LIBIPSEC, reason));
   }
@@ -395,7 +402,7 @@ public final class CharonSupervisor {
       if (configuredEsp == EspBackend.KERNEL && esp() != EspBackend.KERNEL) {
         try {
           xfrm.testKernelSupport();
-        } catch (IOException unsupported) {
+        } catch (XfrmDevice.UnsupportedException unsupported) {
           throw kernelEspUnavailable(unsupported);
         }
       }
@@ -449,21 +456,20 @@ public final class CharonSupervisor {
    */
   private ActiveEspBackend prepare() throws IOException {
     var selected = new ActiveEspBackend(configuredEsp, null);
-    if (configuredEsp == EspBackend.AUTO && selection().isFallback()) {
-      selected =
-          selected.fallBackTo(
-              EspBackend.USERSPACE,
-              "kernel ESP was not tried, because the node has run without it before");
-    } else if (!configuredEsp.isInDaemon()) {
+    if (!configuredEsp.isInDaemon()) {
       try {
         xfrm.create();
+        kernel.clear();
         return new ActiveEspBackend(EspBackend.KERNEL, null);
-      } catch (IOException unsupported) {
+      } catch (XfrmDevice.UnsupportedException unsupported) {
         if (configuredEsp == EspBackend.KERNEL) {
           throw kernelEspUnavailable(unsupported);
         }
         var reason = "kernel ESP is unavailable: " + unsupported.getMessage();
         LOG.info("using userspace ESP because {}", reason);
+        if (esp() == EspBackend.KERNEL) {
+          kernel.persists("the node has lost kernel ESP, and uses a slower backend", unsupported);
+        }
         selected = selected.fallBackTo(EspBackend.USERSPACE, reason);
       }
     } else if (esp() == EspBackend.KERNEL) {

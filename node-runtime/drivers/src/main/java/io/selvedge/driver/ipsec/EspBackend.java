@@ -19,8 +19,8 @@ public enum EspBackend {
   /** Encrypts in the IKE daemon with strongSwan's slower libipsec, using a TUN device. */
   LIBIPSEC,
   /**
-   * Encrypts in the kernel if the kernel supports it. A node that has fallen back to userspace ESP
-   * stays there, because a change of the backend interrupts its tunnels.
+   * Encrypts in the kernel if the kernel supports it. Each start of a daemon tries it again, but a
+   * running daemon is not replaced, because that would interrupt its tunnels.
    */
   AUTO;
 

@@ -43,10 +43,16 @@ final class XfrmChildConfig {
   private static final int REQID_REMOTE_CONNECTOR = 0x4000_0000;
   private static final int REQID_TRIAL = 0x1000_0000;
 
+  /**
+   * The anti-replay window in packets (RFC 4303, 3.4.3). The ESP plugin's is 4,032, but when a
+   * peer's address changes, strongSwan must fit this bitmap twice into a message of 1,024 bytes.
+   */
+  private static final int REPLAY_WINDOW = 1_024;
+
   private XfrmChildConfig() {}
 
   /**
-   * Adds the reqid, interface ID and marks to a CHILD_SA configuration.
+   * Adds the reqid, replay window, interface ID and marks to a CHILD_SA configuration.
    *
    * @param remote the remote traffic selectors of the CHILD_SA
    * @param interfaceId the {@code if_id} of the daemon's XFRM interface
@@ -62,6 +68,7 @@ final class XfrmChildConfig {
     long ownReqid = reserved.isPresent() ? reserved.getAsInt() : checksum(connection.remoteId());
     child
         .put("reqid", Long.toString(relays ? interfaceId : ownReqid))
+        .put("replay_window", Integer.toString(REPLAY_WINDOW))
         .put("if_id_in", Integer.toString(interfaceId))
         .put("if_id_out", Integer.toString(interfaceId));
     if (connection.transit() != null) {

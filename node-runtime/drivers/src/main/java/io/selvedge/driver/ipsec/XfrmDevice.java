@@ -32,6 +32,20 @@ record XfrmDevice(CommandRunner host, String name, int id) {
   private static final Pattern STATE =
       Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(proto esp spi \\S+)");
   private static final Pattern POLICY = Pattern.compile("(src \\S+ dst [\\w.:/]+)\\W+(dir \\S+)");
+
+  /** Matches the errors of ip(8) for a missing feature, unlike those for a lack of resources. */
+  private static final Pattern REJECTION =
+      Pattern.compile(
+          "(?i)not (supported|found|implemented|available|permitted)|unknown|unable to|no such"
+              + " file|invalid|garbage");
+
+  /** Shows that kernel ESP cannot work on this host as it is. Any other error may be temporary. */
+  static final class UnsupportedException extends IOException {
+    UnsupportedException(String reason) {
+      super(reason);
+    }
+  }
+
   private static final Pattern MARK = Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
 
   /**
@@ -39,7 +53,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
    * need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The
    * canary states and a canary policy stay installed for {@link #isIntact}.
    *
-   * @throws IOException if the kernel lacks a feature, in which case nothing is left installed
+   * @throws UnsupportedException if the kernel lacks a feature; nothing is then left installed
    */
   void create() throws IOException {
 
@@ -57,7 +71,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
             "" + id);
     var added = host.attempt("", add);
     if (added.exit() != 0 && !added.stderr().contains("exists")) {
-      throw host.failed(add, added);
+      throw failure(add, added);
     }
     remove();
     host.run("", add.toArray(String[]::new));
@@ -73,9 +87,9 @@ record XfrmDevice(CommandRunner host, String name, int id) {
       lines.add("link set %s up".formatted(name));
       batch(lines);
       requirePolicyChecks();
-    } catch (IOException unsupported) {
+    } catch (IOException failed) {
       remove();
-      throw unsupported;
+      throw failed;
     }
   }
 
@@ -95,7 +109,7 @@ record XfrmDevice(CommandRunner host, String name, int id) {
         host.run("", "sysctl", "-a", "-r", "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
     var off = output.lines().filter(line -> !line.endsWith(" 0")).findFirst();
     if (off.isPresent()) {
-      throw new IOException(
+      throw new UnsupportedException(
           "the kernel does not verify the source of IPsec packets because of the sysctl "
               + off.get());
     }
@@ -164,6 +178,17 @@ record XfrmDevice(CommandRunner host, String name, int id) {
   }
 
   private void batch(List<String> lines) throws IOException {
-    host.run(String.join("\n", lines) + "\n", "ip", "-batch", "-");
+    var command = List.of("ip", "-batch", "-");
+    var output = host.attempt(String.join("\n", lines) + "\n", command);
+    if (output.exit() != 0) {
+      throw failure(command, output);
+    }
+  }
+
+  private IOException failure(List<String> command, CommandRunner.Output output) {
+    var failed = host.failed(command, output);
+    return REJECTION.matcher(output.stderr()).find()
+        ? new UnsupportedException(String.valueOf(failed.getMessage()))
+        : failed;
   }
 }

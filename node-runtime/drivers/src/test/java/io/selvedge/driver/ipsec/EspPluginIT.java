@@ -162,6 +162,8 @@ class EspPluginIT {
     eventually(() ->
         assertThat(Files.readString(right.charon.settings().log()))
             .contains("packets dropped since the start: unknown-spi=1"));
+    assertThat(EspDropCounters.read(List.of(right.charon.settings())))
+        .containsEntry("unknown-spi", 1L);
   }
 
   /** The responder's new route captures its own IKE response, because of the outer addresses. */
@@ -211,6 +213,18 @@ class EspPluginIT {
         .startsWith("the ESP plugin failed to start: ")
         .contains("not found");
     assertThat(left.charon.ensureRunning()).as("replaced the daemon").isFalse();
+  }
+
+  @Test
+  void keepsPluginAfterOneFailedStart() throws IOException {
+    left.useDaemon(
+        "mkdir %s && exit 1\nexport LD_PRELOAD=%s\n"
+            .formatted(dir.resolve("failed"), left.charon.settings().checkoutPlugin()));
+
+    left.charon.ensureRunning();
+
+    assertThat(dir.resolve("failed")).exists();
+    assertThat(left.charon.esp()).isEqualTo(EspBackend.USERSPACE);
   }
 
   private static void eventually(ThrowingRunnable assertion) {

@@ -12,6 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the charon contract with the ESP plugin. */
 @Tag("kernel")
@@ -33,7 +35,7 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
       killLeftDaemon();
       auto.ensureRunning();
       assertThat(auto.esp()).isEqualTo(EspBackend.USERSPACE);
-      assertThat(auto.selection().fallbackReason()).contains("has run without it before");
+      assertThat(auto.selection().fallbackReason()).contains("kernel ESP is unavailable");
     }
     auto.stop();
 
@@ -41,6 +43,26 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
     leftCharon.ensureRunning();
     assertThat(leftCharon.esp())
         .isEqualTo(KernelIpsecIT.kernelSupportsEsp() ? EspBackend.KERNEL : EspBackend.USERSPACE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"kill -KILL $$", "echo Cannot allocate memory >&2; exit 2"})
+  void autoModeDecidesNothingAfterATemporaryError(String failure) throws IOException {
+    leftCharon.stop();
+    var real = settings("new", leftNamespace);
+    var script = "case \"$*\" in *\"type xfrm\"*) %s;; esac; exec \"$@\"".formatted(failure);
+    var launcher = new ArrayList<>(real.launcher());
+    launcher.addAll(List.of("sh", "-c", script, "sh"));
+    var failing =
+        new CharonSupervisor(
+            new CharonSettings(real.directory(), real.binary(), launcher), EspBackend.AUTO);
+    leftCharon = new CharonSupervisor(real, EspBackend.AUTO);
+
+    assertThatThrownBy(failing::ensureRunning).hasMessageContaining("ip link add");
+
+    assertThat(failing.isInstalled()).isFalse();
+    leftCharon.ensureRunning();
+    assertThat(leftCharon.esp() == EspBackend.KERNEL).isEqualTo(KernelIpsecIT.kernelSupportsEsp());
   }
 
   @Test

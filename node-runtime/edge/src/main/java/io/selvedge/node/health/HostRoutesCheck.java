@@ -35,6 +35,11 @@ import org.jspecify.annotations.Nullable;
  * pods to other clusters, the LANs and the Internet. {@link FirewallProber} tests the routed flows.
  */
 final class HostRoutesCheck implements PeriodicHostCheck {
+  /** The change that keeps ConnMan away from the interfaces of pods and tunnels. */
+  static final String CONNMAN_FIX =
+      "set NetworkInterfaceBlacklist = veth,cni,selvedge,ipsec,tunl-selvedge in"
+          + " /etc/connman/main.conf, and restart ConnMan";
+
   private static final int MAX_LANS = 6;
   private static final int MAX_FLOWS = 32;
 
@@ -109,6 +114,10 @@ final class HostRoutesCheck implements PeriodicHostCheck {
       plan.cloud().gateways().forEach(from -> flows.addAll(remoteFlows(plan, from, null)));
       return run(flows);
     }
+    var diverted = findDefaultRouteToPods(probe.bridge());
+    if (diverted != null) {
+      return diverted;
+    }
     for (var pods : probe.podCidrs()) {
       var from = Objects.requireNonNull(pods.probeAddress());
       if (Cidr.gatewayFor(from, probe.podCidrs()).equals(Optional.of(pods.gateway()))) {
@@ -117,6 +126,26 @@ final class HostRoutesCheck implements PeriodicHostCheck {
       }
     }
     return run(flows);
+  }
+
+  /** Finds the work of a network manager that takes the interfaces of pods for uplinks. */
+  @Nullable Problem findDefaultRouteToPods(String bridge) throws IOException {
+    var queries = List.of("ip route get " + INTERNET_V4, "ip route get " + INTERNET_V6);
+    for (var route : RouteLookupResult.of(host, queries)) {
+      var device = route.device();
+      if (device != null
+          && (device.equals(bridge)
+              || HostNetworkSettings.TUNNEL_DEVICES.contains(device)
+              || host.attempt("ip", "-o", "link", "show", "dev", device)
+                  .stdout()
+                  .contains(" master " + bridge + " "))) {
+        return Problem.error(
+            "a network manager such as ConnMan has added a default route through %s, which is not an uplink"
+                .formatted(device),
+            CONNMAN_FIX + "; make any other manager ignore these interfaces");
+      }
+    }
+    return null;
   }
 
   @Nullable Problem run(List<TestFlow> all) throws IOException {

@@ -68,6 +68,10 @@ enum Metric {
       "kind",
       "result"),
 
+  ESP_DROPPED_PACKETS_TOTAL(
+      Type.COUNTER,
+      "Number of packets dropped by kernel ESP or the ESP plugin, by reason",
+      "reason"),
   FILTER_DROPPED_PACKETS_TOTAL(
       Type.COUNTER, "Number of packets dropped by the firewall, by reason", "reason"),
   FILTER_DROPPED_BYTES_TOTAL(Type.COUNTER, "Bytes dropped by the firewall, by reason", "reason"),

@@ -154,6 +154,8 @@ public record NodeMetrics(
   }
 
   private void host(PrometheusWriter text) {
+    text.family(Metric.ESP_DROPPED_PACKETS_TOTAL);
+    statusRegistry.espDrops().get().get().forEach((reason, count) -> text.add(count, reason));
     var dropped = dropped();
     text.family(Metric.FILTER_DROPPED_PACKETS_TOTAL);
     dropped.forEach((reason, count) -> text.add(count.packets(), reason));

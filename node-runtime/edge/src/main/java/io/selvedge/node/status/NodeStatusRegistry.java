@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  * never wait for an actor.
  */
 public final class NodeStatusRegistry {
+  private final AtomicReference<Supplier<Map<String, Long>>> espDrops =
+      new AtomicReference<>(Map::of);
   private final AtomicReference<Supplier<Map<String, Long>>> traffic =
       new AtomicReference<>(Map::of);
   private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
@@ -420,6 +422,11 @@ public final class NodeStatusRegistry {
   /** Returns the source of the total bytes of {@code pods} and of {@code selvedge} itself. */
   public AtomicReference<Supplier<Map<String, Long>>> traffic() {
     return traffic;
+  }
+
+  /** Returns the source of the number of packets that ESP has dropped, by reason. */
+  public AtomicReference<Supplier<Map<String, Long>>> espDrops() {
+    return espDrops;
   }
 
   /** Sets the source of the number of packets that the firewall has dropped. */

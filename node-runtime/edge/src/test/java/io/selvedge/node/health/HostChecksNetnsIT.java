@@ -136,6 +136,20 @@ class HostChecksNetnsIT {
     shell(Objects.requireNonNull(fault).fix().split("run: ", 2)[1]);
   }
 
+  @ParameterizedTest
+  @CsvSource({"-4, veth7", "-4, pods", "-6, veth7"})
+  void reportsDefaultRouteThroughInterfaceOfPods(String family, String device) throws IOException {
+    shell(
+        "ip link add pods up type bridge; ip link add veth7 up master pods type veth peer name p7;"
+            + " ip link set p7 up");
+    assertThat(routes.findDefaultRouteToPods("pods")).isNull();
+
+    shell("ip %s route prepend default dev %s".formatted(family, device));
+
+    assertThat(describe(routes.findDefaultRouteToPods("pods")))
+        .contains("through " + device, "NetworkInterfaceBlacklist");
+  }
+
   @Test
   void egressNeedsNoResponsiveNetworkAndSendsOnlyOnePing() throws IOException {
     router.exec(

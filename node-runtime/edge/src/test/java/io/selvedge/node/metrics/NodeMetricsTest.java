@@ -170,6 +170,8 @@ class NodeMetricsTest {
             entry("from=\"10.244.9.0/24\",to=\"node1\"", 1.0));
     assertThat(scraped.family(Metric.GOSSIP_REJECTED_TOTAL).value("reason=\"bad-signature\""))
         .isEqualTo(7);
+    assertThat(scraped.family(Metric.ESP_DROPPED_PACKETS_TOTAL).value("reason=\"replayed\""))
+        .isEqualTo(425);
     assertThat(scraped.family(Metric.QUEUE_SHED_TOTAL).value("queue=\"gossip\"")).isEqualTo(5);
     assertThat(scraped.family(Metric.QUEUE_LENGTH).value("queue=\"outbox\"")).isEqualTo(2);
     assertThat(scraped.family(Metric.CHANGE_TO_KERNEL_SECONDS).value("_sum")).isEqualTo(0.5);
@@ -205,6 +207,7 @@ class NodeMetricsTest {
    * one tunnel that is down.
    */
   private void populateStatus() throws IOException {
+    statusRegistry.espDrops().set(() -> Map.of("replayed", 425L));
     statusRegistry.publish(
         new ObservedFabric()
             .add("node0", "node0", Trait.CONNECTOR)
