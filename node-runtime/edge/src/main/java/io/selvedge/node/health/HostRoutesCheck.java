@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Checks that this host routes the traffic that tunnel probes do not cover: gossip, and that of
  * pods to other clusters, the LANs and the Internet. {@link FirewallProber} tests the routed flows.
  */
-final class HostRoutesCheck implements PeriodicHostCheck {
+public final class HostRoutesCheck implements PeriodicHostCheck {
   /** The change that keeps ConnMan away from the interfaces of pods and tunnels. */
-  static final String CONNMAN_FIX =
+  public static final String CONNMAN_FIX =
       "set NetworkInterfaceBlacklist = veth,cni,selvedge,ipsec,tunl-selvedge in"
           + " /etc/connman/main.conf, and restart ConnMan";
 
