@@ -4,6 +4,7 @@ package io.selvedge.failure;
 
 import io.selvedge.model.Problem;
 import io.selvedge.model.TextFormatting;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -95,6 +96,30 @@ public final class FailureReporter {
       failing = true;
       RAISED.put(this, problem);
       publish();
+    }
+  }
+
+  /** A step that may fail temporarily. */
+  public interface Task {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /** Runs a task every five seconds, until it succeeds or the thread is interrupted. */
+  public void retry(String message, Task task) {
+    try {
+      while (true) {
+        try {
+          task.run();
+          return;
+        } catch (IOException failed) {
+          occurred(message, failed);
+          Thread.sleep(5_000);
+        }
+      }
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    } finally {
+      clear();
     }
   }
 

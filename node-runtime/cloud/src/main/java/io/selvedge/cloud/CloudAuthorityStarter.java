@@ -16,6 +16,7 @@ import io.selvedge.enrollment.CertificateLifetime;
 import io.selvedge.enrollment.CertificateRenewer;
 import io.selvedge.enrollment.ClusterSetTokenManager;
 import io.selvedge.enrollment.ServiceAccountJoinSettings;
+import io.selvedge.failure.FailureReporter;
 import io.selvedge.intent.IntentObjectKind;
 import io.selvedge.kube.imports.KubeServiceImportWriter;
 import io.selvedge.kube.imports.ServiceExportStatusWriter;
@@ -154,12 +155,14 @@ public final class CloudAuthorityStarter implements EmbeddedAuthority.Provider {
 
   /** Keeps the file by which the CLI finds the active pod, until the thread is interrupted. */
   private static void keepFile(Path file) {
-    try {
-      Files.write(file, new byte[0]);
-      Thread.sleep(Long.MAX_VALUE);
-    } catch (IOException | InterruptedException _) {
-      var _ = file.toFile().delete();
-    }
+    FailureReporter.ofAuthority()
+        .retry(
+            "failed to write " + file,
+            () -> {
+              Files.write(file, new byte[0]);
+              Thread.sleep(Long.MAX_VALUE);
+            });
+    var _ = file.toFile().delete();
   }
 
   private static CloudAuthority.Parameters parts(

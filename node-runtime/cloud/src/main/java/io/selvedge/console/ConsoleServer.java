@@ -112,6 +112,11 @@ public final class ConsoleServer implements AutoCloseable {
    * until the thread is interrupted.
    */
   public void share(Path directory) {
+    new FailureReporter("console", "")
+        .retry("viewers cannot open the console", () -> serveSockets(directory));
+  }
+
+  private void serveSockets(Path directory) throws IOException, InterruptedException {
     var http = directory.resolve(ConsoleSocketProxy.HTTP_SOCKET);
     try (var channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       Files.setPosixFilePermissions(
@@ -125,11 +130,6 @@ public final class ConsoleServer implements AutoCloseable {
               LineProtocolServer.Handler.of(_ -> newLink(true)))) {
         Thread.sleep(Long.MAX_VALUE);
       }
-    } catch (IOException failed) {
-      new FailureReporter("console", "restart the node agent")
-          .persists("viewers cannot open the console", failed);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
     }
   }
 

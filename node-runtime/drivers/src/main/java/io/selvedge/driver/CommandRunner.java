@@ -29,6 +29,10 @@ import java.util.stream.Collectors;
  */
 public record CommandRunner(List<String> prefix, Duration timeout) {
   private static final int MAX_OUTPUT_BYTES = 32 << 20;
+
+  /** The exit code after SIGKILL, for example for lack of memory. It answers no question. */
+  private static final int KILLED = 137;
+
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   private static final String NAMESPACE_OPTION = "--net=";
@@ -147,7 +151,11 @@ public record CommandRunner(List<String> prefix, Duration timeout) {
             "command '%s' timed out after %s; check whether the host is overloaded"
                 .formatted(String.join(" ", command), timeout));
       }
-      return new Output(process.exitValue(), awaitOutput(stdout), awaitOutput(stderr));
+      var output = new Output(process.exitValue(), awaitOutput(stdout), awaitOutput(stderr));
+      if (output.exit() == KILLED) {
+        throw failed(command, output);
+      }
+      return output;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while running " + line);

@@ -3,6 +3,7 @@
 package io.selvedge.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.selvedge.driver.testing.NetworkNamespace;
@@ -41,6 +42,13 @@ class CommandRunnerNetnsIT {
               "task " + pod.exec("readlink /proc/self/ns/net").strip(),
               "caller " + currentNamespace());
     }
+  }
+
+  @Test
+  void killedCommandHasNoResult() {
+    assertThatThrownBy(() -> new CommandRunner(List.of()).attempt("sh", "-c", "kill -KILL $$"))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("exit code 137");
   }
 
   private static Path currentNamespace() throws IOException {

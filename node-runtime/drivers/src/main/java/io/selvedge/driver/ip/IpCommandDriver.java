@@ -435,9 +435,13 @@ public final class IpCommandDriver implements HostConfigDriver<KernelIpResource>
    * ignores router advertisements.
    */
   private void keepRouterAdvertisements() throws IOException {
+    var command = List.of("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$");
+    var output = commands.attempt("", command);
+    if (output.stdout().isEmpty() && IpJsonParser.isIpv6Supported()) {
+      throw commands.failed(command, output);
+    }
     var assignments =
-        commands
-            .attempt("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$")
+        output
             .stdout()
             .lines()
             .filter(line -> line.endsWith(" = 1"))

@@ -114,6 +114,9 @@ public final class CharonRouteRestorer {
       }
     } catch (IOException failure) {
       reporter.occurred("failed to restore the IKE daemon's routes", failure);
+      if (pendingDelays.isEmpty()) {
+        pendingDelays.add(RECHECK_DELAYS.getLast());
+      }
     }
   }
 

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.pods;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.driver.BridgePortPodResolver;
 import io.selvedge.driver.CommandRunner;
@@ -15,6 +16,7 @@ import io.selvedge.plan.policy.PodBridgeAttachment;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
@@ -225,7 +227,7 @@ public final class HostBridgePortPodResolver implements BridgePortPodResolver {
   private static @Nullable IdentifiedBridgePort parse(Path file) throws IOException {
     var boot = bootId();
     try {
-      var lines = BoundedFileReader.text(file, MAX_FILE_BYTES).split("\n", 4);
+      var lines = BoundedFileReader.head(file, MAX_FILE_BYTES).split("\n", 4);
       if (lines.length < 4 || !lines[0].equals(boot)) {
         return null;
       }
@@ -236,7 +238,7 @@ public final class HostBridgePortPodResolver implements BridgePortPodResolver {
           .forEach(pair -> arguments.putIfAbsent(pair[0], pair[1]));
       var result = JSON.std.mapFrom(lines[3]);
       return result == null ? null : entry(lines[1], arguments, result, file);
-    } catch (IOException invalid) {
+    } catch (NoSuchFileException | JsonProcessingException invalid) {
       LOG.debug("failed to read {}", file, invalid);
       return null;
     }

@@ -63,7 +63,7 @@ final class NodeUninstallCommand extends CliCommand {
                     : "would keep %s and %s")
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
-      HostInstaller.remove(CniDirectoryDetector.detect(settings));
+      HostInstaller.remove(CniDirectoryDetector.detect(settings, () -> {}));
       new SystemdUnits(Path.of("/")).remove();
       next.add("install another network plugin, then restart the pods on this host");
       if (purge) {

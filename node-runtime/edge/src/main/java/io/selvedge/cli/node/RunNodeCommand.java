@@ -96,7 +96,11 @@ public final class RunNodeCommand extends CliCommand {
       var settings = NodeSettings.load(config);
       warmedUp.join(); // Two threads that initialize logging concurrently would cause SLF4J
       // warnings.
-      var node = NodeAgent.start(CniDirectoryDetector.detect(settings));
+      var node =
+          NodeAgent.start(
+              CniDirectoryDetector.detect(
+                  settings,
+                  () -> Watchdog.halt("the container runtime uses other CNI directories", null)));
       started.complete(node);
       node.setSupportBundle(
           () -> SupportBundleCommand.collect(settings, List.of(), null, new ArrayList<>()));

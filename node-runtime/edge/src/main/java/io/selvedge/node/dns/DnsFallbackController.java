@@ -98,8 +98,10 @@ public final class DnsFallbackController implements AutoCloseable {
   private void removeTable() {
     try {
       table.remove();
+      failure.clear();
     } catch (IOException failed) {
       failure.persists("failed to remove the DNS fallback rules", failed);
+      runAfter(RETRY_DELAY, this::removeTable);
     }
   }
 

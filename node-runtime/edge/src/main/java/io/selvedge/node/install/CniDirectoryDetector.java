@@ -7,18 +7,38 @@ import static io.selvedge.driver.pods.RuntimeCniStatus.under;
 
 import io.selvedge.driver.pods.RuntimeCniStatus;
 import io.selvedge.node.settings.NodeSettings;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Replaces the configured CNI directories with those of the host's container runtime. */
 public final class CniDirectoryDetector {
   private CniDirectoryDetector() {}
 
-  /** Returns the settings unchanged unless {@code cni.detect} is on and the runtime responds. */
-  public static NodeSettings detect(NodeSettings settings) {
-    var runtime =
-        settings.all().getBoolean("cni.detect")
-            ? RuntimeCniStatus.read(settings.services().runtimes())
-            : null;
-    if (runtime == null || runtime.confDir() == null) {
+  /**
+   * Returns the settings unchanged unless {@code cni.detect} is on and the runtime responds.
+   *
+   * @param onLateChange runs on another thread if the runtime responds only later, with other
+   *     directories
+   */
+  public static NodeSettings detect(NodeSettings settings, Runnable onLateChange) {
+    if (!settings.all().getBoolean("cni.detect")) {
+      return settings;
+    }
+    var runtime = RuntimeCniStatus.read(settings.services().runtimes());
+    if (runtime != null) {
+      return withDirectories(settings, runtime);
+    }
+    CompletableFuture.delayedExecutor(5, TimeUnit.SECONDS, Thread::startVirtualThread)
+        .execute(() -> {
+          if (!detect(settings, onLateChange).equals(settings)) {
+            onLateChange.run();
+          }
+        });
+    return settings;
+  }
+
+  private static NodeSettings withDirectories(NodeSettings settings, RuntimeCniStatus runtime) {
+    if (runtime.confDir() == null) {
       return settings;
     }
     var root = settings.hostRoot();

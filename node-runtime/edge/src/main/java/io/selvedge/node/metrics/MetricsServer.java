@@ -13,6 +13,8 @@ import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +37,7 @@ public final class MetricsServer implements AutoCloseable {
   private final Supplier<NodeMetrics> source;
   private @Nullable NodeMetrics metrics;
   private @Nullable LineProtocolServer server;
-  private @Nullable Thread cloudPods;
+  private final List<Thread> threads = new ArrayList<>();
 
   /**
    * Creates a server that does not listen on a port yet.
@@ -54,29 +56,36 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and warns if
-   * the port is in use.
+   * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and warns and
+   * retries while the port is in use.
    */
   public synchronized void listen(int port) {
     if (port == 0) {
       return;
     }
     try {
-      server = LineProtocolServer.open(port, LineProtocolServer.Handler.of(this::answer));
+      open(port);
     } catch (IOException taken) {
-      new FailureReporter(
-              "metrics-port", "stop the process that uses the port, and restart the node agent")
-          .persists("cannot serve metrics on port " + port, taken);
+      var failure = new FailureReporter("metrics-port", "stop the process that uses the port");
+      threads.add(
+          Thread.startVirtualThread(
+              () -> failure.retry("cannot serve metrics on port " + port, () -> open(port))));
+    }
+  }
+
+  private synchronized void open(int port) throws IOException {
+    if (!Thread.currentThread().isInterrupted()) {
+      server = LineProtocolServer.open(port, LineProtocolServer.Handler.of(this::answer));
     }
   }
 
   /** Starts serving pods in the cloud, on the given port of the node's pod gateway address. */
   public synchronized void listenForCloudPods(int port) {
     var handler = LineProtocolServer.Handler.of(this::answer);
-    cloudPods =
+    threads.add(
         Thread.ofVirtual()
             .name("metrics-address")
-            .start(new CloudPodMetricsListener(statusRegistry, port, handler));
+            .start(new CloudPodMetricsListener(statusRegistry, port, handler)));
   }
 
   /** Returns the complete HTTP response to a request line. */
@@ -132,9 +141,7 @@ public final class MetricsServer implements AutoCloseable {
 
   @Override
   public synchronized void close() {
-    if (cloudPods != null) {
-      cloudPods.interrupt();
-    }
+    threads.forEach(Thread::interrupt);
     if (server != null) {
       server.close();
     }

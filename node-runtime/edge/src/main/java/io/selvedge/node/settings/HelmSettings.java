@@ -6,7 +6,11 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -27,12 +31,14 @@ public final class HelmSettings {
 
   private HelmSettings() {}
 
-  /** Returns the lines of {@link #FILE}, or an empty list if it cannot be read. */
+  /** Returns the lines of {@link #FILE}, or an empty list if it is missing, damaged or private. */
   public static List<String> read(Path dataDir) {
     try {
       return Files.readAllLines(dataDir.resolve(FILE));
-    } catch (IOException absent) {
+    } catch (NoSuchFileException | AccessDeniedException | CharacterCodingException absent) {
       return List.of();
+    } catch (IOException failed) {
+      throw new UncheckedIOException("failed to read " + dataDir.resolve(FILE), failed);
     }
   }
 

@@ -10,6 +10,7 @@ import io.selvedge.paths.MeteredUplinkBudget.Usage;
 import java.io.IOException;
 import java.net.NetworkInterface;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.LocalDate;
@@ -49,19 +50,18 @@ final class UplinkDataUsageMeter {
     this.device = device;
     this.budget = budget;
     this.file = directory.resolve("used-" + device);
-    usage = written = read(file);
   }
 
-  private static @Nullable Usage read(Path file) {
+  private static @Nullable Usage read(Path file) throws IOException {
     try {
-      var fields = BoundedFileReader.text(file, 256).strip().split(" ", -1);
+      var fields = BoundedFileReader.head(file, 256).strip().split(" ", -1);
       return fields.length == 4
           ? new Usage(
               LocalDate.parse(fields[0]),
               Long.parseLong(fields[1]),
               new CounterReading(fields[2], Long.parseLong(fields[3])))
           : null;
-    } catch (IOException | DateTimeException | NumberFormatException none) {
+    } catch (NoSuchFileException | DateTimeException | NumberFormatException none) {
       return null;
     }
   }
@@ -83,6 +83,9 @@ final class UplinkDataUsageMeter {
    * file cannot be written.
    */
   void update(LocalDate today) throws IOException {
+    if (usage == null) {
+      usage = written = read(file);
+    }
     var before = usage;
     var reading = reading();
     if (reading == null && before == null) {

@@ -19,6 +19,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,12 +63,27 @@ class CniChecksTest {
   void reportsAndDetectsOtherDirectoriesOfContainerd(String confDir, String binDirs, String fault)
       throws IOException {
     containerd(confDir, binDirs);
-    assertThat(check(CniDirectoryDetector.detect(settings(false)))).contains(fault, "cni.bin-dir");
+    assertThat(check(detect(settings(false)))).contains(fault, "cni.bin-dir");
     assertThat(check(settings(true))).contains(fault, "Helm values");
 
-    var detected = CniDirectoryDetector.detect(settings(true));
+    var detected = detect(settings(true));
     install(detected);
     assertThat(check(detected)).isNull();
+  }
+
+  private static NodeSettings detect(NodeSettings settings) {
+    return CniDirectoryDetector.detect(settings, () -> {});
+  }
+
+  @Test
+  void reportsOtherDirectoriesOfARuntimeThatRespondsLate() throws Exception {
+    var settings = settings(true);
+    var changed = new CountDownLatch(1);
+    assertThat(CniDirectoryDetector.detect(settings, changed::countDown)).isSameAs(settings);
+
+    containerd("/etc/other", "");
+
+    assertThat(changed.await(30, TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
@@ -74,7 +91,7 @@ class CniChecksTest {
     Files.createSymbolicLink(root.resolve("link"), Path.of("/etc/cni/net.d"));
     containerd("/link", "\"/usr/lib/cni\",\"/opt/cni/bin\"");
     var settings = settings(true);
-    assertThat(CniDirectoryDetector.detect(settings)).isSameAs(settings);
+    assertThat(detect(settings)).isSameAs(settings);
     assertThat(check(settings)).isNull();
   }
 
@@ -98,7 +115,7 @@ class CniChecksTest {
         .put(
             "Status",
             message(1, message(1, ready, 1, message(1, "NetworkReady", 4, "no CNI file"))));
-    assertThat(CniDirectoryDetector.detect(settings)).isSameAs(settings);
+    assertThat(detect(settings)).isSameAs(settings);
     assertThat(check(settings)).contains("has no pod network (no CNI file)");
   }
 

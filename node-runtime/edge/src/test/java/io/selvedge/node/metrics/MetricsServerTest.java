@@ -3,6 +3,8 @@
 package io.selvedge.node.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
 
 import io.selvedge.model.Problem;
 import io.selvedge.node.paths.ProbeCounts;
@@ -16,7 +18,10 @@ import io.selvedge.paths.PeerHealth.FailureStage;
 import io.selvedge.paths.PeerHealth.Fault;
 import io.selvedge.socket.LineProtocolServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -64,6 +69,22 @@ class MetricsServerTest {
           .hasSize(Metric.values().length);
     }
     assertThat(collections).hasValue(1);
+  }
+
+  @Test
+  void listensOnceItsPortIsFree() throws IOException {
+    var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    try (metricsServer) {
+      try (taken) {
+        metricsServer.listen(taken.getLocalPort());
+      }
+
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(() ->
+              assertThatCode(() -> new Socket(taken.getInetAddress(), taken.getLocalPort()).close())
+                  .doesNotThrowAnyException());
+    }
   }
 
   @Test
