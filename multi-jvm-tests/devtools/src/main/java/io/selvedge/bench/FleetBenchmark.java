@@ -50,7 +50,7 @@ record FleetBenchmark(
   private static final int SETTLED_PERCENT = 20;
 
   /** The number of tunnels above which a Fabric should have IKE workers. */
-  private static final int MAX_WITHOUT_WORKERS = 256;
+  private static final int MAX_WITHOUT_WORKERS = 350;
 
   @Override
   public List<BenchmarkMeasurement> measure(GitCheckout build) {
