@@ -2,10 +2,10 @@
 // Copyright the Selvedge authors
 package io.selvedge.process;
 
-import io.selvedge.node.health.HostRoutesCheck;
 import io.selvedge.disk.AtomicFile;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.file.ClasspathResources;
+import io.selvedge.node.health.HostRoutesCheck;
 import io.selvedge.node.settings.NodeSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -75,11 +75,14 @@ public record HostServices(Path root, CommandRunner host) {
     if (isInUse("connman")
         && !read("connman/main.conf").matches("(?ms).*^NetworkInterfaceBlacklist[^\n]*veth.*")) {
       changes.add(
-          "ConnMan takes over the interfaces of pods, which disconnects this host; " + HostRoutesCheck.CONNMAN_FIX);
-}
-if (isInUse("firewalld")) {
-changes.add("firewalld blocks pod traffic by default; once the node agent runs, 'selvedge status' prints the command that allows it");
-}
+          "ConnMan takes over the interfaces of pods, which disconnects this host; "
+              + HostRoutesCheck.CONNMAN_FIX);
+    }
+    if (isInUse("firewalld")) {
+      changes.add(
+          "firewalld blocks pod traffic by default; once the node agent runs, 'selvedge status'"
+              + " prints the command that allows it");
+    }
     return changes;
   }
 

@@ -91,16 +91,18 @@ class HostServicesTest {
     var advice = configure();
     assertThat(advice).hasSize(1);
 
-    write("etc/connman/main.conf", "[General]\n" + advice.getFirst().replaceAll(".* set | in /etc.*", "") + "\n");
+    write(
+        "etc/connman/main.conf",
+        "[General]\n" + advice.getFirst().replaceAll(".* set | in /etc.*", "") + "\n");
     assertThat(configure()).isEmpty();
   }
 
-@Test
-void warnsAboutEnabledFirewalld() throws IOException {
-var wants = Files.createDirectories(root.resolve("etc/systemd/system/multi-user.target.wants"));
-Files.createSymbolicLink(wants.resolve("firewalld.service"), Path.of("/lib/firewalld.service"));
-assertThat(configure()).singleElement().asString().contains("firewalld", "selvedge status");
-}
+  @Test
+  void warnsAboutEnabledFirewalld() throws IOException {
+    var wants = Files.createDirectories(root.resolve("etc/systemd/system/multi-user.target.wants"));
+    Files.createSymbolicLink(wants.resolve("firewalld.service"), Path.of("/lib/firewalld.service"));
+    assertThat(configure()).singleElement().asString().contains("firewalld", "selvedge status");
+  }
 
   private List<String> configure() throws IOException {
     var config =
