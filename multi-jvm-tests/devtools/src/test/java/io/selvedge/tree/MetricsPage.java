@@ -46,6 +46,14 @@ final class MetricsPage {
     * The `state` of a tunnel is one of %s.
     * The `path` of a tunnel is one of %s.
 
+    ### ESP drop reasons
+
+    * `replayed`: The packet is a duplicate, or was overtaken by more than 1,024 packets (4,032 with the plugin).
+    * `unknown-spi`, `no-sa`, `expired`: The packet has no usable security association.
+    * `malformed`, `authentication-failed`, `outside-selectors`: The packet is corrupt or forged.
+
+    The remaining reasons are internal errors and full queues. The kernel's counts include other programs' tunnels, and `libipsec` has none.
+
     ### Firewall drop reasons
 
     %s
