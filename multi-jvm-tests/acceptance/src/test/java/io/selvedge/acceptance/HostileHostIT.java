@@ -390,7 +390,21 @@ class HostileHostIT extends HostileHost {
     var files = fabric.lab().files().resolve("nodes/edge1");
     var uninstall =
         ForkedSelvedge.start(
-            List.of("nsenter", "--net=" + Path.of("/run/netns", netns())),
+            // The command must not find the units of a real node on this host.
+            List.of(
+                "nsenter",
+                "--net=" + Path.of("/run/netns", netns()),
+                "unshare",
+                "--mount",
+                "--propagation=unchanged",
+                "sh",
+                "-ec",
+"""
+mount --make-private "$(findmnt -no TARGET -T /etc)"
+for each in /etc/systemd /etc/tmpfiles.d /etc/NetworkManager /etc/apparmor.d; do [ ! -d $each ] || mount -t tmpfs none $each; done
+SYSTEMD_OFFLINE=1 exec "$@"
+""",
+                "sh"),
             files.resolve("uninstall.log"),
             "node",
             "uninstall",

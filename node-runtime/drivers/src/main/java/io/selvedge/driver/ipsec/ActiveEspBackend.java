@@ -11,6 +11,13 @@ import org.jspecify.annotations.Nullable;
  *     there is no such backend
  */
 public record ActiveEspBackend(EspBackend backend, @Nullable String fallbackReason) {
+  static final String KERNEL_LOST = "kernel ESP is no longer available: ";
+
+  /** Returns whether the daemon had used kernel ESP before it fell back. */
+  boolean hasLostKernel() {
+    return fallbackReason != null && fallbackReason.startsWith(KERNEL_LOST);
+  }
+
   /** Returns the selection of a less preferred backend, with one more reason. */
   ActiveEspBackend fallBackTo(EspBackend next, String reason) {
     var line = reason.strip().replaceAll("\\s+", " ");

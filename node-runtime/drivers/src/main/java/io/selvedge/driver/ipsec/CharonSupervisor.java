@@ -29,7 +29,9 @@ public final class CharonSupervisor {
   private static final Logger LOG = LoggerFactory.getLogger(CharonSupervisor.class);
   private final FailureReporter kernel =
       new FailureReporter(
-          "kernel-esp", "restore the modules xfrm_interface, esp4 and esp6, and reboot");
+          "kernel-esp",
+          "restore the modules xfrm_interface, esp4 and esp6 and reboot, or set ipsec.backend ="
+              + " userspace");
   private final FailureReporter plugin =
       new FailureReporter("esp-plugin", "check the daemon's log, and restart the IKE daemons");
 
@@ -384,6 +386,11 @@ public final class CharonSupervisor {
       if (!esp.satisfies(configuredEsp)) {
         return false;
       }
+      if (configuredEsp == EspBackend.AUTO && esp.hasLostKernel()) {
+        kernel.persists("using a slower backend, because " + esp.fallbackReason(), null);
+      } else {
+        kernel.clear();
+      }
       if (esp.backend() == EspBackend.KERNEL) {
         deviceCheck = () -> running.isAlive() && process.hasDevice(settings.device());
       } else {
@@ -459,17 +466,17 @@ public final class CharonSupervisor {
     if (!configuredEsp.isInDaemon()) {
       try {
         xfrm.create();
-        kernel.clear();
         return new ActiveEspBackend(EspBackend.KERNEL, null);
       } catch (XfrmDevice.UnsupportedException unsupported) {
         if (configuredEsp == EspBackend.KERNEL) {
           throw kernelEspUnavailable(unsupported);
         }
-        var reason = "kernel ESP is unavailable: " + unsupported.getMessage();
+        boolean lost = esp() == EspBackend.KERNEL || selection().hasLostKernel();
+        var reason =
+            (lost ? ActiveEspBackend.KERNEL_LOST : "kernel ESP is unavailable: ")
+                + unsupported.getMessage();
         LOG.info("using userspace ESP because {}", reason);
-        if (esp() == EspBackend.KERNEL) {
-          kernel.persists("the node has lost kernel ESP, and uses a slower backend", unsupported);
-        }
+
         selected = selected.fallBackTo(EspBackend.USERSPACE, reason);
       }
     } else if (esp() == EspBackend.KERNEL) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,6 +64,26 @@ class UserspaceIpsecIT extends CharonSupervisorContract {
     assertThat(failing.isInstalled()).isFalse();
     leftCharon.ensureRunning();
     assertThat(leftCharon.esp() == EspBackend.KERNEL).isEqualTo(KernelIpsecIT.kernelSupportsEsp());
+  }
+
+  @Test
+  void reportsLostKernelEspAfterEveryRestart() throws IOException {
+    leftCharon.stop();
+    var real = settings("left", leftNamespace);
+    Files.writeString(
+        real.configuration(), real.renderConfig(new ActiveEspBackend(EspBackend.KERNEL, null)));
+    var script =
+        "case \"$*\" in *\"type xfrm\"*) echo Unknown device type >&2; exit 2;; esac; exec \"$@\"";
+    var launcher = new ArrayList<>(real.launcher());
+    launcher.addAll(List.of("sh", "-c", script, "sh"));
+    var withoutXfrm = new CharonSettings(real.directory(), real.binary(), launcher);
+
+    for (int boot = 0; boot < 2; boot++) {
+      leftCharon.stop();
+      leftCharon = new CharonSupervisor(withoutXfrm, EspBackend.AUTO);
+      leftCharon.ensureRunning();
+      assertThat(leftCharon.selection().fallbackReason()).contains("no longer available");
+    }
   }
 
   @Test

@@ -74,7 +74,8 @@ final class NodeUninstallCommand extends CliCommand {
                 .formatted(settings.enrollment(), settings.dataDir()));
       }
       var services = new HostServices(Path.of("/"), CommandRunner.HOST);
-      services.systemctl("stop", "selvedge-filter"); // Its guard would restore the firewall.
+      services.systemctl("stop", "selvedge-filter");
+      services.systemctl("stop", "selvedge-guard"); // It would restore the firewall.
       HostInstaller.remove(CniDirectoryDetector.detect(settings, () -> {}));
       new SystemdUnits(services.root()).remove();
       services.remove();
@@ -97,6 +98,8 @@ final class NodeUninstallCommand extends CliCommand {
   /** Returns whether the node runs an authority, or still has the files of a previous authority. */
   private static boolean hasAuthority(NodeSettings settings) {
     return settings.all().hasPath("intent")
+        || !settings.all().getString("authority.key").isEmpty()
+        || settings.all().getString("authority.journal").startsWith("h2:")
         || Files.exists(settings.enrollment().resolve(NodeIdentity.AUTHORITY_KEY))
         || Files.exists(settings.dataDir().resolve("authority"));
   }
