@@ -13,7 +13,9 @@ import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
@@ -30,7 +32,7 @@ public final class LinkShaper {
   private static final int IFNAMSIZ = 16;
   private static final int MAX_FRAME_BYTES = 65_536;
 
-  private record Frame(double due, Bytes bytes) {}
+  private record Frame(double due, long number, Bytes bytes) {}
 
   private LinkShaper() {}
 
@@ -43,7 +45,10 @@ public final class LinkShaper {
     var link = new ShapedLinkPacketQueue(arguments[1].hashCode(), System.nanoTime());
     var profile = LinkProfile.parse(Files.readString(file));
     double readAt = now();
-    Queue<Frame> frames = new ArrayDeque<>();
+    long received = 0;
+    Queue<Frame> frames =
+        new PriorityQueue<>(
+            Comparator.comparingDouble(Frame::due).thenComparingLong(Frame::number));
     try (var poller = new FileDescriptorPoller()) {
       while (true) {
         while (!frames.isEmpty() && frames.element().due() <= now()) {
@@ -70,7 +75,9 @@ public final class LinkShaper {
         if (due != ShapedLinkPacketQueue.LOST) {
           var bytes = new byte[length];
           buffer.get(0, bytes);
-          frames.add(new Frame(due, Bytes.of(bytes)));
+          frames.addAll(
+              Collections.nCopies(
+                  link.copies(profile), new Frame(due, received++, Bytes.of(bytes))));
         }
       }
     }

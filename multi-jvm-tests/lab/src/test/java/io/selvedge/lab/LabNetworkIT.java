@@ -14,6 +14,7 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -115,6 +116,25 @@ class LabNetworkIT {
     assertThat(Await.until(Duration.ofSeconds(10), () -> PATHS.netns("wan").pids().isEmpty()))
         .as("the shaper exits")
         .isTrue();
+  }
+
+  @Test
+  void reordersAndDuplicatesPackets() {
+    LINKS.shape("plant-a", LinkProfile.parse("delay=100ms"));
+    assertThat(replyNumbers()).isSorted().doesNotHaveDuplicates();
+
+    LINKS.shape("plant-a", LinkProfile.parse("delay=100ms reorder=25% duplicate=25%"));
+    var numbers = replyNumbers();
+
+    assertThat(numbers).isNotEqualTo(numbers.stream().sorted().toList());
+    assertThat(numbers.stream().distinct()).hasSizeLessThan(numbers.size());
+  }
+
+  /** Returns the sequence numbers of ping replies, in the order of their arrival. */
+  private static List<Integer> replyNumbers() {
+    var output = PATHS.netns("edge1").runOrThrow("ping", "-n", "-c50", "-i0.01", "10.99.1.2");
+    var numbers = Pattern.compile("icmp_seq=(\\d+)").matcher(output).results();
+    return numbers.map(match -> Integer.parseInt(match.group(1))).toList();
   }
 
   @Test

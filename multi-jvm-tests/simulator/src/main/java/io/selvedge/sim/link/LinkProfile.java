@@ -37,7 +37,7 @@ public final class LinkProfile {
   enum Setting {
     /** The one-way delay. */
     DELAY(TIME_UNITS, 0, 0, 60_000, "a time of up to 60s, such as 100ms"),
-    /** The largest deviation from the delay. Packets keep their order. */
+    /** The largest deviation from the delay. It does not reorder packets. */
     JITTER(TIME_UNITS, 0, 0, 60_000, "a time of up to 60s, such as 20ms"),
     /** The long-term fraction of packets that are lost. */
     LOSS(Map.of("%", 0.01), 0, 0, 1, "a percentage, such as 5%"),
@@ -53,7 +53,11 @@ public final class LinkProfile {
     /** The longest time that a packet waits for its turn. Further packets are dropped. */
     QUEUE(TIME_UNITS, 1_000, 0, 60_000, "a time of up to 60s, such as 1s"),
     /** The time for which the link queues all packets, once in every 30 s. */
-    STALL(TIME_UNITS, 0, 0, 20_000, "a time of up to 20s, such as 2s");
+    STALL(TIME_UNITS, 0, 0, 20_000, "a time of up to 20s, such as 2s"),
+    /** The fraction of packets that skip the delay, and so overtake others, as with netem. */
+    REORDER(Map.of("%", 0.01), 0, 0, 1, "a percentage, such as 25%"),
+    /** The fraction of packets that arrive twice. */
+    DUPLICATE(Map.of("%", 0.01), 0, 0, 1, "a percentage, such as 1%");
 
     @SuppressWarnings("ImmutableEnumChecker") // created by Map.of
     private final Map<String, Double> units;

@@ -6,9 +6,9 @@ import io.selvedge.sim.link.LinkProfile.Setting;
 import java.util.SplittableRandom;
 
 /**
- * One direction of a link, which decides whether and when each packet arrives. Packets keep their
- * order, also when the profile changes. Not thread-safe. Times are milliseconds on a monotonic
- * clock.
+ * One direction of a link, which decides whether and when each packet arrives. Without {@code
+ * reorder}, packets keep their order, also when the profile changes. Not thread-safe. Times are
+ * milliseconds on a monotonic clock.
  */
 public final class ShapedLinkPacketQueue {
   /** The result for a packet that does not arrive. */
@@ -45,10 +45,22 @@ public final class ShapedLinkPacketQueue {
     if (loses(profile.get(Setting.LOSS), profile.get(Setting.BURST))) {
       return LOST;
     }
+    if (happens(profile.get(Setting.REORDER))) {
+      return freeAt;
+    }
     double jitter = profile.get(Setting.JITTER) * (2 * random.nextDouble() - 1);
     double delay = Math.max(0, profile.get(Setting.DELAY) + jitter);
     lastArrival = Math.max(lastArrival, freeAt + delay);
     return lastArrival;
+  }
+
+  /** Decides how often a packet that is not lost arrives. */
+  public int copies(LinkProfile profile) {
+    return happens(profile.get(Setting.DUPLICATE)) ? 2 : 1;
+  }
+
+  private boolean happens(double chance) {
+    return chance > 0 && random.nextDouble() < chance;
   }
 
   /** Implements the simple Gilbert model, in which the link loses all packets or none. */

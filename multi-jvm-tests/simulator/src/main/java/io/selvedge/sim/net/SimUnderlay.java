@@ -125,7 +125,10 @@ public final class SimUnderlay {
     double due =
         uplink == null ? now : direction.apply(uplink).send(uplink.profile(), bytes, (double) now);
     if (due != ShapedLinkPacketQueue.LOST) {
-      timeline.at((long) Math.ceil(due), arrived);
+      int copies = uplink == null ? 1 : direction.apply(uplink).copies(uplink.profile());
+      for (int i = 0; i < copies; i++) {
+        timeline.at((long) Math.ceil(due), arrived);
+      }
     }
   }
 

@@ -34,6 +34,25 @@ class ShapedLinkPacketQueueTest {
   }
 
   @Test
+  void letsReorderedPacketsSkipDelay() {
+    var arrivals = arrivals("delay=40ms reorder=25%", 10_000, 1, 1);
+
+    var delays = IntStream.range(0, 10_000).mapToObj(i -> arrivals[i] - i).toList();
+    assertThat(delays).containsOnly(0.0, 40.0);
+    assertThat(delays).filteredOn(delay -> delay == 0).hasSizeBetween(2_350, 2_650);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4g, 10000", "duplicate=10%, 11000"})
+  void duplicatesFractionOfPackets(String text, int expected) {
+    var queue = new ShapedLinkPacketQueue(1, 1);
+    var profile = LinkProfile.parse(text);
+
+    assertThat(IntStream.range(0, 10_000).map(_ -> queue.copies(profile)).sum())
+        .isCloseTo(expected, withinPercentage(1));
+  }
+
+  @Test
   void dropsPacketsThatWouldWaitTooLong() {
     assertThat(arrivals("rate=1mbit queue=25ms", 5, 0, 1))
         .containsExactly(10, 20, 30, ShapedLinkPacketQueue.LOST, ShapedLinkPacketQueue.LOST);
