@@ -142,7 +142,24 @@ public final class Lab {
                   topology.pods().stream().map(LabTopology.Pod::name).toList(),
                   topology.sites().stream().map(LabTopology.Site::gatewayName).toList()));
     }
-    return paths.netns(name);
+    if (topology.hasPod(name)) {
+      return pods().netns(topology.pod(name));
+    }
+    var booted = topology.hasNode(name) ? BootedHost.find(paths, host(name)) : null;
+    return booted == null ? paths.netns(name) : booted.netns();
+  }
+
+  /** Returns the host of a node that has {@code host: container} or {@code host: qemu}. */
+  public BootedHost bootedHost(String node) {
+    var booted = BootedHost.find(paths, host(node));
+    if (booted == null) {
+      throw new LabException(ExitCode.USAGE, node + " is not a booted host");
+    }
+    return booted;
+  }
+
+  LabPods pods() {
+    return new LabPods(paths, topology);
   }
 
   /** Unplugs a node, kills its processes and deletes its namespaces and those of its pods. */
@@ -150,18 +167,21 @@ public final class Lab {
     var name = node.name();
     var namespaces = new ArrayList<>(List.of(paths.netns(name), paths.netns(name + "-probe")));
     topology.podsOf(name).forEach(pod -> namespaces.add(paths.netns(pod.name())));
+    if (node.isBooted()) {
+      bootedHost(name).powerOff();
+    }
     new LabNetwork(paths, topology).detach(node);
     LabNetwork.destroy(namespaces);
   }
 
   public String podAddress(String pod) {
-    var address = new LabPods(paths).address(pod);
-    if (address.isEmpty()) {
+    var addresses = podAddresses(pod);
+    if (addresses.isEmpty()) {
       throw new LabException(
-          "pod %s has no IP address; check the node log %s"
-              .formatted(pod, paths.log(topology.pod(pod).node())));
+          "pod %s has no IP address; check %s"
+              .formatted(pod, process(topology.pod(pod).node()).describeLog()));
     }
-    return address;
+    return addresses.getFirst();
   }
 
   /**
@@ -169,15 +189,18 @@ public final class Lab {
    * address.
    */
   SortedMap<String, String> podAddresses() {
-    var pods = new LabPods(paths);
+
     var addresses = new TreeMap<String, String>();
-    topology.pods().forEach(pod -> addresses.put(pod.name(), pods.address(pod.name())));
+    topology
+        .pods()
+        .forEach(pod ->
+            addresses.put(pod.name(), podAddresses(pod.name()).stream().findFirst().orElse("")));
     return addresses;
   }
 
   /** Returns the IP addresses of a pod, with IPv4 first. */
   public List<String> podAddresses(String pod) {
-    return new LabPods(paths).addresses(pod);
+    return LabPods.addresses(topology.hasPod(pod) ? netns(pod) : paths.netns(pod));
   }
 
   /** Returns the operations that add, label and remove pods, and that inform the authority. */
@@ -224,6 +247,10 @@ public final class Lab {
   /** Returns the status of a node, or null if the node does not respond. */
   public @Nullable NodeStatusReply status(String node) {
     try {
+      if (topology.hasNode(node) && host(node).host().kind() == LabTopology.HostKind.QEMU) {
+        Await.sleep(Duration.ofSeconds(1)); // Frequent requests would starve an emulated host.
+        return new NodeStatusClient(paths.socket(node), STATUS_TIMEOUT).status();
+      }
       return new NodeStatusClient(paths.socket(node)).status();
     } catch (IOException down) {
       return null;
@@ -256,7 +283,7 @@ public final class Lab {
   }
 
   public LabNodeProcess process(String node) {
-    return new LabNodeProcess(paths, host(node).name());
+    return new LabNodeProcess(paths, host(node));
   }
 
   LabTopology.Node host(String name) {
@@ -352,7 +379,7 @@ public final class Lab {
     for (var node : topology.nodes()) {
       var status = status(node.name());
       if (status == null) {
-        var running = process(node.name()).pid().isPresent();
+        var running = process(node.name()).isRunning();
         reasons.put(node.name(), running ? "is not responding yet" : "has no running JVM");
       } else if (!status.isHealthy()) {
         reasons.put(node.name(), status.describeHealth());
@@ -515,6 +542,7 @@ public final class Lab {
                   + " lab, run 'selvedge lab down --lab %s'")
               .formatted(paths.lab(), paths.whole().lab()));
     }
+    paths.bootedHosts().forEach(BootedHost::remove);
     LabNetwork.down(paths);
     LabKubelets.cleanUp(paths);
     delete(paths.root());

@@ -83,7 +83,7 @@ final class LabBuilder {
       progress.print("blocked these network paths: " + cuts);
     }
     start(lab, beforeInstall);
-    return lab;
+    return lab.reload(); // Booted hosts get their fabric addresses when they join.
   }
 
   /** Creates the namespaces and links of a whole lab, and installs its clear-text counters. */
@@ -128,10 +128,15 @@ final class LabBuilder {
   private void startNodes(Lab lab, Consumer<Lab> beforeInstall) {
     try {
       new FakeCloudCni(paths, topology, OfflineLabEnroller.intent(paths)).install(_ -> true);
+      if (!bootedNodes().isEmpty()) {
+        progress.print("booting hosts; the first run installs Debian, which takes minutes");
+      }
       if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
         new LabKubelets(paths, lab).up();
         progress.print("started the kubelets and loaded the container images");
       }
+      forEachNode(
+          lab, bootedNodes(), node -> lab.bootedHost(node.name()).create(topology.siteOf(node)));
       beforeInstall.accept(lab);
       if (source == LabNodeConfigWriter.IntentMode.KUBELETS) {
         new HelmInstaller(paths, lab).run(progress);
@@ -139,15 +144,69 @@ final class LabBuilder {
         LabKubernetes.of(paths, lab.fabric()).enableOperator(paths, lab);
         FakeKubelet.start(paths, lab);
       } else {
-        topology.nodes().forEach(node -> lab.process(node.name()).start());
+        topology.nodes().stream()
+            .filter(node -> !node.isBooted())
+            .forEach(node -> lab.process(node.name()).start());
+        installOnBootedHosts(lab);
       }
     } catch (IOException failed) {
       throw new LabException("failed to start the nodes: " + failed.getMessage(), failed);
     }
   }
 
+  private List<LabTopology.Node> bootedNodes() {
+    return topology.nodes().stream().filter(LabTopology.Node::isBooted).toList();
+  }
+
+  private void installOnBootedHosts(Lab lab) {
+    var fabric = lab.fabric();
+    forEachNode(
+        lab,
+        bootedNodes(),
+        node -> {
+          progress.print("installing the Debian package on " + node.name());
+          lab.bootedHost(node.name()).install(lab.fabric().authority());
+        });
+    for (var node : bootedNodes()) {
+      var status = lab.requireStatus(node.name());
+      var communities = fabric.member(node.name()).communities();
+      fabric =
+          fabric.with(
+              new LabFabricDescription.Member(
+                  node.name(), status.roles(), status.site(), status.fabricAddress(), communities));
+      fabric.write(paths.fabric());
+    }
+  }
+
+  /** Runs a step for several nodes concurrently, and reports all failures together. */
+  private static void forEachNode(
+      Lab lab, List<LabTopology.Node> nodes, Consumer<LabTopology.Node> step) {
+    var failures = new ConcurrentLinkedQueue<String>();
+    try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (var node : nodes) {
+        each.execute(() -> {
+          try {
+            step.accept(node);
+          } catch (LabException failed) {
+            failures.add(String.valueOf(failed.getMessage()));
+          }
+        });
+      }
+    }
+    if (!failures.isEmpty()) {
+      throw new LabException(String.join("\n", failures) + "\n" + unhealthyNodeLogs(lab));
+    }
+  }
+
   /** Copies the manifests, and writes the credentials and configuration of each node. */
   Lab enroll() {
+    if (!bootedNodes().isEmpty()
+        && (source == LabNodeConfigWriter.IntentMode.OPERATOR
+            || source == LabNodeConfigWriter.IntentMode.KUBELETS)) {
+      throw new LabException(
+          ExitCode.USAGE,
+          "the operator cannot deploy nodes on booted hosts; use --kubernetes --no-operator");
+    }
     try {
       Files.createDirectories(paths.intent());
     } catch (IOException e) {
@@ -164,6 +223,7 @@ final class LabBuilder {
                   + " %s; both must list the same nodes")
               .formatted(labNodes, fabric.members().keySet()));
     }
+    bootedNodes().forEach(node -> labNodes.remove(node.name()));
     labNodes.forEach(node ->
         LabNodeConfigWriter.write(
             paths,
@@ -171,8 +231,7 @@ final class LabBuilder {
             node.equals(fabric.authority()) ? source : LabNodeConfigWriter.IntentMode.NONE));
     fabric.write(paths.fabric());
     progress.print(
-        "enrolled %d nodes; %s runs the authority"
-            .formatted(fabric.members().size(), fabric.authority()));
+        "enrolled %d nodes; %s runs the authority".formatted(labNodes.size(), fabric.authority()));
     return new Lab(paths, topology, fabric);
   }
 
@@ -184,22 +243,8 @@ final class LabBuilder {
       progress.print("started %d pods through the kubelets".formatted(topology.pods().size()));
       return;
     }
-    var pods = new LabPods(paths);
-    var failures = new ConcurrentLinkedQueue<String>();
-    try (var each = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (var node : topology.nodes()) {
-        each.execute(() -> {
-          try {
-            pods.createOn(node.name(), topology, timeout);
-          } catch (LabException failed) {
-            failures.add(String.valueOf(failed.getMessage()));
-          }
-        });
-      }
-    }
-    if (!failures.isEmpty()) {
-      throw new LabException(String.join("\n", failures) + "\n" + unhealthyNodeLogs(lab));
-    }
+    var pods = new LabPods(paths, topology);
+    forEachNode(lab, topology.nodes(), node -> pods.createOn(node.name(), timeout));
     topology.pods().forEach(pod -> new LabPodManifests(paths).reportAddresses(lab, pod));
     progress.print("created %d pods with the CNI plugins".formatted(topology.pods().size()));
     if (source == LabNodeConfigWriter.IntentMode.OPERATOR) {

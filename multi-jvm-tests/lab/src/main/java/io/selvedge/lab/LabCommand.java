@@ -249,7 +249,7 @@ public final class LabCommand extends CommandGroup {
 
   @Command(
       description = {
-        "Run a command in the network namespace of a node or pod.",
+        "Run a command in the network namespace of a node or pod, or on a booted host.",
         "Exits with the exit code of the command."
       },
       footer = "  selvedge lab exec edge1 -- ip route")

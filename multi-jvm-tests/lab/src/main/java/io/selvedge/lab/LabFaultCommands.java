@@ -80,7 +80,7 @@ final class LabFaultCommands {
         paramLabel = "PROFILE",
         description = {
           "One of 4g, poor-4g, satellite, congested, lossy and none, or settings, or both.",
-          "The settings are delay, jitter, loss, burst, rate, queue and stall."
+          "The settings are delay, jitter, loss, burst, rate, queue, stall, reorder and duplicate."
         })
     private List<String> words = new ArrayList<>();
 
@@ -146,13 +146,13 @@ final class LabFaultCommands {
   @Command(
       name = "reboot",
       description =
-          "Simulate a power failure and reboot of an edge node. Only the data on"
-              + " its disk survives.",
+          "Cut the power of an edge node or booted host, and boot it again. Only the data on its"
+              + " disk survives.",
       footer = "  selvedge lab reboot edge2 --new-addresses")
   static final class Reboot implements Callable<Integer> {
     @ParentCommand private LabCommand parent = new LabCommand();
 
-    @Parameters(paramLabel = "NODE", description = "Name of the edge node.")
+    @Parameters(paramLabel = "NODE", description = "Name of the node.")
     private String node = "";
 
     @Option(

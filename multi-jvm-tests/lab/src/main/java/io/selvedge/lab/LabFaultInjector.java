@@ -28,7 +28,7 @@ public final class LabFaultInjector {
     }
     this.paths = paths;
     this.lab = lab;
-    this.pods = new LabPods(paths);
+    this.pods = lab.pods();
   }
 
   /**
@@ -79,7 +79,7 @@ public final class LabFaultInjector {
    */
   public void powerOff(String node) {
     var host = lab.host(node);
-    if (!lab.fabric().member(node).isEdge()) {
+    if (!lab.fabric().member(node).isEdge() && !host.isBooted()) {
       throw new LabException(
           ExitCode.USAGE,
           ("%s is not an edge node and cannot be rebooted; to kill its JVM"
@@ -92,21 +92,26 @@ public final class LabFaultInjector {
   /**
    * Boots a lab host: first the boot-time firewall, then the pods, and the node agent last. This is
    * the worst-case order that the systemd units allow, because the pods run before the agent has
-   * configured the network.
+   * configured the network. On a {@link BootedHost}, systemd decides, and the pods start last.
    *
    * @param newAddresses whether the pods get new IP addresses instead of their previous ones
    */
   public void powerOn(String node, boolean newAddresses) {
-    powerOnWithoutNode(node, newAddresses);
-    lab.process(node).boot();
+    if (lab.host(node).isBooted()) {
+      connect(node);
+      lab.bootedHost(node).powerOn();
+      createPods(node, newAddresses);
+    } else {
+      powerOnWithoutNode(node, newAddresses);
+      lab.process(node).boot();
+    }
   }
 
   /**
    * Boots a host's firewall and pods like {@link #powerOn}, but does not start the Selvedge node.
    */
   public void powerOnWithoutNode(String node, boolean newAddresses) {
-    new LabNetwork(paths, lab.topology()).attach(lab.host(node));
-    lab.links().restore(node);
+    connect(node);
     paths
         .netns(node)
         .runOrThrow(
@@ -117,9 +122,25 @@ public final class LabFaultInjector {
                 + " && rm -f \"$1\"/selvedge/[0-9a-f]*",
             paths.data(node).toString(),
             paths.addressLeases(node).toString());
+    createPods(node, newAddresses);
+  }
+
+  /** Cuts the power of a booted host and boots it again, but does not create its pods. */
+  public void powerCycleWithoutPods(String node) {
+    powerOff(node);
+    connect(node);
+    lab.bootedHost(node).powerOn();
+  }
+
+  private void connect(String node) {
+    new LabNetwork(paths, lab.topology()).attach(lab.host(node));
+    lab.links().restore(node);
+  }
+
+  private void createPods(String node, boolean newAddresses) {
     if (newAddresses) {
       lab.topology().podsOf(node).forEach(pods::clearPreviousAddresses);
     }
-    pods.createOn(node, lab.topology(), CONFLIST_TIMEOUT);
+    pods.createOn(node, CONFLIST_TIMEOUT);
   }
 }

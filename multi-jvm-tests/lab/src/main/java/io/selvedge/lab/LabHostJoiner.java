@@ -21,12 +21,18 @@ record LabHostJoiner(LabPaths paths, String authority, String name) {
    * Invites and joins the host, and returns the first line of the output of {@code selvedge join}.
    */
   String join() {
+    var directory = paths.enrollment(name).toString();
+    return join(selvedge(paths.netns(name), List.of("join", "-", "--folder", directory)));
+  }
+
+  /** Invites the host, and passes the invitation to the standard input of a join command. */
+  String join(List<String> joinCommand) {
     var settings = paths.config(authority).toString();
     var command = selvedge(paths.netns(authority), List.of("invite", name, "--config", settings));
     try {
       var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
       try (var output = invite.inputReader(StandardCharsets.UTF_8)) {
-        var joined = runJoin(invitation(output));
+        var joined = runJoin(joinCommand, invitation(output));
         // Wait until the invite command reports that the node has joined. The command would
         // keep running for other nodes, so it is stopped below.
         var _ = output.lines().anyMatch(line -> line.startsWith(name + " joined"));
@@ -52,9 +58,7 @@ record LabHostJoiner(LabPaths paths, String authority, String name) {
             .formatted(name, String.join("\n", output)));
   }
 
-  private String runJoin(String invitation) {
-    var directory = paths.enrollment(name).toString();
-    var command = selvedge(paths.netns(name), List.of("join", "-", "--folder", directory));
+  private String runJoin(List<String> command, String invitation) {
     var joined = ProcessRunner.run(command, invitation);
     if (joined.code() != 0) {
       throw new LabException(

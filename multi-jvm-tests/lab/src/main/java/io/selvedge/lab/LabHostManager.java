@@ -63,8 +63,8 @@ final class LabHostManager {
     progress.print(new LabHostJoiner(paths, lab.fabric().authority(), name).join());
 
     LabNodeConfigWriter.write(paths, name, LabNodeConfigWriter.IntentMode.NONE);
-    new LabNodeProcess(paths, name).start();
-    new LabPods(paths).createOn(name, topology, timeout);
+    new LabNodeProcess(paths, node).start();
+    new LabPods(paths, topology).createOn(name, timeout);
     progress.print("started %s and its pod".formatted(name));
     var updatedLab = lab.reload();
     var status = updatedLab.awaitStatus(name, timeout);
@@ -136,6 +136,7 @@ final class LabHostManager {
     change(EdgeManifestEditor.of(location).removeNode(name));
     lab.save(lab.topology().without(name));
     lab.fabric().without(name).write(paths.fabric());
+    BootedHost.remove(paths.bootedHost(name));
     Lab.delete(paths.node(name));
   }
 

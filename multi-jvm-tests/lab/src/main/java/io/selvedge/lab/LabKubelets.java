@@ -95,7 +95,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
       }
       ProcessRunner.runOrThrow(
           "ip", "netns", "attach", netns, Long.toString(processOf(netns).orElseThrow().pid()));
-      new LabPods(paths).startServers(pod.name());
+      lab.pods().startServers(pod);
     }
   }
 

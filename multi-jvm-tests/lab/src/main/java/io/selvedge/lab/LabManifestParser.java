@@ -8,6 +8,7 @@ import io.selvedge.intent.ValueWithLocation;
 import io.selvedge.intent.manifest.ManifestException;
 import io.selvedge.intent.manifest.ManifestValueParser;
 import io.selvedge.intent.manifest.YamlField;
+import io.selvedge.lab.LabTopology.HostKind;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity.NamedPort;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LabManifestParser {
   private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?");
+  private static final Pattern PACKAGE = Pattern.compile("[a-z0-9][a-z0-9+.-]+");
   private static final Cidr WAN_CIDR = Cidr.parse("10.98.0.0/16");
   private static final String API_VERSION = "selvedge.io/v1alpha1";
 
@@ -146,12 +148,13 @@ final class LabManifestParser {
   }
 
   private void node(YamlField entry) {
-    allowOnly(entry, Set.of("name", "site", "address", "link"));
+    allowOnly(entry, Set.of("name", "site", "address", "link", "host", "release", "packages"));
     var name = tryParse(() -> name(entry.get("name", "name: edge1")));
     var site = tryParse(() -> name(entry.get("site", "site: plant-a")));
     var address = tryParse(() -> address(entry.get("address", "address: 192.168.1.2")));
     var link = tryParse(() -> link(entry.find("link")));
-    if (name == null || site == null || address == null || link == null) {
+    var host = tryParse(() -> host(entry));
+    if (name == null || site == null || address == null || link == null || host == null) {
       return;
     }
     requireUnusedName(entry, name);
@@ -189,7 +192,40 @@ final class LabManifestParser {
             "rename the site");
       }
     }
-    nodes.add(new LabTopology.Node(name, site, address, link));
+    nodes.add(new LabTopology.Node(name, site, address, link, host));
+  }
+
+  private static LabTopology.Host host(YamlField node) throws ManifestException {
+    var kind = hostKind(node.find("host"));
+    var release = node.find("release");
+    var list = node.find("packages");
+    var bootedOnly = release != null ? release : list;
+    if (kind == HostKind.NAMESPACE && bootedOnly != null) {
+      throw bootedOnly.fault("needs a booted host", "add 'host: container' or 'host: qemu'");
+    }
+    var packages = new ArrayList<String>();
+    for (var item : items(list)) {
+      if (!PACKAGE.matcher(item.text()).matches()) {
+        throw item.fault("'%s' is not a valid package name".formatted(item.text()), "");
+      }
+      packages.add(item.text());
+    }
+    return new LabTopology.Host(
+        kind, release == null ? LabTopology.Host.DEFAULT.release() : name(release), packages);
+  }
+
+  private static HostKind hostKind(@Nullable YamlField field) throws ManifestException {
+    if (field == null) {
+      return HostKind.NAMESPACE;
+    }
+    for (var kind : HostKind.values()) {
+      if (kind.toString().equals(field.text())) {
+        return kind;
+      }
+    }
+    throw field.fault(
+        "'%s' is not a valid kind of host".formatted(field.text()),
+        "use one of " + List.of(HostKind.values()));
   }
 
   private void pod(YamlField entry) {
@@ -298,16 +334,17 @@ final class LabManifestParser {
     }
     var nodes = new ArrayList<Map<String, Object>>();
     for (var node : topology.nodes()) {
-      nodes.add(
-          Map.of(
-              "name",
-              node.name(),
-              "site",
-              node.site(),
-              "address",
-              node.address().toString(),
-              "link",
-              node.link().toString()));
+      var fields = new TreeMap<String, Object>();
+      fields.put("name", node.name());
+      fields.put("site", node.site());
+      fields.put("address", node.address().toString());
+      fields.put("link", node.link().toString());
+      if (node.isBooted()) {
+        fields.put("host", node.host().kind().toString());
+        fields.put("release", node.host().release());
+        fields.put("packages", node.host().packages());
+      }
+      nodes.add(fields);
     }
     var pods = new ArrayList<Map<String, Object>>();
     for (var pod : topology.pods()) {

@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,7 @@ public final class LabNodeFiles {
 
   /**
    * Returns the configuration files of a lab's nodes by name. In a lab with several clusters, each
-   * name starts with the cluster's name and a dot.
+   * name starts with the cluster's name and a dot. Booted hosts are omitted.
    */
   public static Map<String, Path> configs(String lab) {
     var whole = new LabPaths(lab);
@@ -43,9 +44,8 @@ public final class LabNodeFiles {
     var configs = new TreeMap<String, Path>();
     for (var paths : clusters.isEmpty() ? List.of(whole) : clusters) {
       var prefix = clusters.isEmpty() ? "" : paths.cluster() + ".";
-      Lab.fabric(paths)
-          .members()
-          .keySet()
+      Lab.fabric(paths).members().keySet().stream()
+          .filter(node -> Files.notExists(paths.bootedHost(node)))
           .forEach(node -> configs.put(prefix + node, paths.config(node)));
     }
     return configs;

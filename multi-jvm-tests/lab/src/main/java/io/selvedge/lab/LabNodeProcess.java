@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts, finds and kills the JVM of a lab node. The JVM runs in its own session in the node's
  * network namespace and outlives the process that started it. It is identified by its command line,
- * so there is no pid file that could become stale.
+ * so there is no pid file that could become stale. On a {@link BootedHost}, systemd runs the JVM.
  */
 public final class LabNodeProcess {
   private static final String MAIN = NodeMain.class.getName();
@@ -48,8 +48,11 @@ public final class LabNodeProcess {
   private final Path enrollment;
   private final String node;
   private final LabPaths paths;
+  private final @Nullable BootedHost booted;
 
-  LabNodeProcess(LabPaths paths, String node) {
+  LabNodeProcess(LabPaths paths, LabTopology.Node host) {
+    var node = host.name();
+    this.booted = BootedHost.find(paths, host);
     this.netns = paths.netns(node);
     this.config = paths.config(node);
     this.log = paths.log(node);
@@ -74,11 +77,15 @@ public final class LabNodeProcess {
     if (LabKubelets.isEnabled(paths)) {
       return; // The kubelet starts the node.
     }
-    if (pid().isPresent()) {
+    if (isRunning()) {
       throw new LabException(
           "a node is already running in "
               + netns.name()
               + "; stop it first with 'selvedge lab kill'");
+    }
+    if (booted != null) {
+      booted.shell("systemctl start selvedge");
+      return;
     }
     if (Files.notExists(enrollment)) {
       throw new LabException(
@@ -112,19 +119,27 @@ public final class LabNodeProcess {
    * such as the IKE daemon, keep running.
    */
   public void kill() {
-    var pid = pid();
-    if (pid.isEmpty()) {
+    if (!isRunning()) {
       throw new LabException(
           "no node is running in " + netns.name() + "; start it first with 'selvedge lab start'");
     }
-    var process = ProcessHandle.of(pid.getAsLong());
-    process.ifPresent(ProcessHandle::destroyForcibly);
+    if (booted != null) { // Without the stop, systemd would start it again.
+      booted.shell("systemctl kill --kill-whom=main -s KILL selvedge; systemctl stop selvedge");
+      return;
+    }
+    pid().ifPresent(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
     for (int i = 0; i < 500 && pid().isPresent(); i++) {
       LockSupport.parkNanos(Duration.ofMillis(10).toNanos()); // wait for the process to exit
     }
   }
 
-  /** Returns the process id of the node's JVM, or empty if the JVM is not running. */
+  boolean isRunning() {
+    return booted == null
+        ? pid().isPresent()
+        : booted.run("systemctl", "is-active", "selvedge").code() == 0;
+  }
+
+  /** Returns the process id of the node's JVM, or empty if it is stopped or in a booted host. */
   public OptionalLong pid() {
     return netns.pids().stream().filter(this::isNodeJvm).mapToLong(Long::longValue).findFirst();
   }
@@ -162,8 +177,19 @@ public final class LabNodeProcess {
     }
   }
 
+  /** Names the node's log in a message. */
+  String describeLog() {
+    return booted == null
+        ? "the node log " + log
+        : "'selvedge lab exec %s -- journalctl -u selvedge'".formatted(node);
+  }
+
   /** Returns the last lines of the node's log, or an empty list if the log cannot be read. */
   public List<String> logTail(int count) {
+    if (booted != null) {
+      var journal = booted.run("journalctl", "-q", "-u", "selvedge", "-o", "cat", "-n", "" + count);
+      return journal.out().lines().toList();
+    }
     try (var lines =
         Files.lines(Objects.requireNonNullElse(LabKubelets.lastLog(paths.node(node)), log))) {
       var all = lines.toList();

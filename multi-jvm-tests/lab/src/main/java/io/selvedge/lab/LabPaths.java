@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -172,6 +173,20 @@ record LabPaths(Path base, String lab) {
 
   Path node(String name) {
     return root().resolve("nodes").resolve(name);
+  }
+
+  /** Returns the directory of a {@link BootedHost}, which has its settings and its console. */
+  Path bootedHost(String node) {
+    return node(node).resolve("host");
+  }
+
+  /** Returns the possible directories of booted hosts, also if the lab is only partly built. */
+  List<Path> bootedHosts() {
+    var nodes = Objects.requireNonNullElse(root().resolve("nodes").toFile().list(), new String[0]);
+    return Stream.concat(
+            Stream.of(nodes).map(this::bootedHost),
+            clusters().stream().flatMap(cluster -> cluster.bootedHosts().stream()))
+        .toList();
   }
 
   Path data(String node) {

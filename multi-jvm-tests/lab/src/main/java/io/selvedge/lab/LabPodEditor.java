@@ -27,7 +27,7 @@ public final class LabPodEditor {
           "the pods of this lab are managed by kubelets; use 'selvedge lab kubectl'");
     }
     this.lab = lab;
-    this.pods = new LabPods(paths);
+    this.pods = lab.pods();
     this.manifests = new LabPodManifests(paths);
   }
 

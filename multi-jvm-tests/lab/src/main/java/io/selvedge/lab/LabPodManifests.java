@@ -40,7 +40,7 @@ record LabPodManifests(LabPaths paths) {
     if (lab.hasKubernetes()) {
       apply(lab, pod);
     } else {
-      write(file(pod), manifest(pod, uid(pod), status(pod)));
+      write(file(pod), manifest(pod, uid(pod), status(lab, pod)));
     }
   }
 
@@ -58,7 +58,7 @@ record LabPodManifests(LabPaths paths) {
           "--subresource=status",
           "--type=merge",
           "-p",
-          "status: " + status(pod));
+          "status: " + status(lab, pod));
     } else {
       declare(lab, pod);
     }
@@ -102,8 +102,8 @@ record LabPodManifests(LabPaths paths) {
     return paths.intent().resolve("pod-" + pod.name() + ".yaml");
   }
 
-  private String status(LabTopology.Pod pod) {
-    var addresses = new LabPods(paths).addresses(pod.name());
+  private String status(Lab lab, LabTopology.Pod pod) {
+    var addresses = LabPods.addresses(lab.pods().netns(pod));
     return addresses.isEmpty()
         ? "{}"
         : json(

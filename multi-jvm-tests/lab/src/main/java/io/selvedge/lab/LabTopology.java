@@ -4,6 +4,7 @@ package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.EnumNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.PodIdentity.NamedPort;
 import io.selvedge.sim.link.LinkProfile;
@@ -77,9 +78,43 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
    *
    * @param link the initial profile of the link between the host and the LAN
    */
-  public record Node(String name, String site, IpAddress address, LinkProfile link) {
+  public record Node(String name, String site, IpAddress address, LinkProfile link, Host host) {
     public Node(String name, String site, IpAddress address) {
-      this(name, site, address, LinkProfile.NONE);
+      this(name, site, address, LinkProfile.NONE, Host.DEFAULT);
+    }
+
+    /** Returns whether the node runs on a {@link BootedHost}. */
+    boolean isBooted() {
+      return host.kind() != HostKind.NAMESPACE;
+    }
+  }
+
+  /** The ways to run a node. */
+  public enum HostKind {
+    /** Processes of the real host, in a network namespace. */
+    NAMESPACE,
+    /** Debian with systemd and its own disk, on the kernel of the real host. */
+    CONTAINER,
+    /** Debian with systemd, its own disk and its own kernel, in an emulator. */
+    QEMU;
+
+    @Override
+    public String toString() {
+      return EnumNames.lower(this);
+    }
+  }
+
+  /**
+   * The host of a node.
+   *
+   * @param release the code name of the Debian release of a booted host
+   * @param packages the additional Debian packages of a booted host
+   */
+  public record Host(HostKind kind, String release, List<String> packages) {
+    static final Host DEFAULT = new Host(HostKind.NAMESPACE, "bookworm", List.of());
+
+    public Host {
+      packages = List.copyOf(packages);
     }
   }
 

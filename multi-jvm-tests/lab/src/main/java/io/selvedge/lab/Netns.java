@@ -19,15 +19,38 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiFunction;
 
-/** A named Linux network namespace on this host. */
-public record Netns(String name) {
+/**
+ * A named Linux network namespace on this host, or a namespace in a {@link BootedHost}. The latter
+ * can only run commands.
+ *
+ * @param prefix the words that run a command in the namespace
+ */
+public record Netns(String name, List<String> prefix) {
+  public Netns {
+    prefix = List.copyOf(prefix);
+  }
+
+  public Netns(String name) {
+    this(name, List.of("ip", "netns", "exec", name));
+  }
+
+  boolean isInBootedHost() {
+    return !equals(new Netns(name));
+  }
+
+  private String localName() {
+    if (isInBootedHost()) {
+      throw new LabException(name + " is in a booted host, so it can only run commands");
+    }
+    return name;
+  }
 
   /**
-   * Wraps a command with {@code ip netns exec} so that it runs in this namespace. The command keeps
-   * the process id of the wrapper.
+   * Wraps a command so that it runs in this namespace. On this host, the command keeps the process
+   * id of the wrapper.
    */
   public List<String> command(List<String> command) {
-    var all = new ArrayList<>(List.of("ip", "netns", "exec", name));
+    var all = new ArrayList<>(prefix);
     all.addAll(command);
     return all;
   }
@@ -110,7 +133,7 @@ public record Netns(String name) {
   /** Runs ip(8) commands in this namespace as one batch. */
   public void ip(List<String> lines) {
     ProcessRunner.runOrThrow(
-        List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
+        command(List.of("ip", "-batch", "-")), String.join("\n", lines) + "\n");
   }
 
   /** Applies an nftables script in this namespace as one atomic transaction. */
@@ -119,7 +142,7 @@ public record Netns(String name) {
   }
 
   Path path() {
-    return Path.of("/run/netns", name);
+    return Path.of("/run/netns", localName());
   }
 
   /**
@@ -141,7 +164,7 @@ public record Netns(String name) {
 
   /** Returns the ids of all processes that run in this network namespace. */
   public List<Long> pids() {
-    return ProcessRunner.run(List.of("ip", "netns", "pids", name), "")
+    return ProcessRunner.run(List.of("ip", "netns", "pids", localName()), "")
         .out()
         .lines()
         .map(String::strip)

@@ -20,13 +20,17 @@ public final class NodeStatusClient {
   private final LineProtocolClient node;
 
   public NodeStatusClient(Path socket) {
-    this.node = new LineProtocolClient(socket, TIMEOUT);
+    this(socket, TIMEOUT);
+  }
+
+  NodeStatusClient(Path socket, Duration timeout) {
+    this.node = new LineProtocolClient(socket, timeout);
   }
 
   /**
    * Returns the node's current status.
    *
-   * @throws IOException if the node does not respond within three seconds
+   * @throws IOException if the node does not respond in time, by default within three seconds
    */
   public NodeStatusReply status() throws IOException {
     try {

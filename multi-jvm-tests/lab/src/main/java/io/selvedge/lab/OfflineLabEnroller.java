@@ -9,10 +9,10 @@ import io.selvedge.enrollment.RootKeyDirectory;
 import io.selvedge.intent.IntentLoadResult;
 import io.selvedge.intent.directory.ManifestDirectoryReader;
 import io.selvedge.model.Cidr;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.FabricSettings;
-import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.replication.record.DecodedRecord;
 import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
@@ -21,14 +21,17 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Enrolls all nodes of a lab offline, with the same three steps that an administrator runs with
- * {@code selvedge enroll}: create the root, create the authority, and enroll the nodes.
+ * Enrolls the nodes of a lab offline, with the same three steps that an administrator runs with
+ * {@code selvedge enroll}: create the root, create the authority, and enroll the nodes. Booted
+ * hosts join later, with an invitation.
  */
 final class OfflineLabEnroller {
   private OfflineLabEnroller() {}
@@ -44,7 +47,15 @@ final class OfflineLabEnroller {
     var authorityNode = authorityNode(intent);
     var random = new SecureRandom();
     var directories = new TreeMap<String, Path>();
-    intent.nodes().keySet().forEach(node -> directories.put(node, paths.enrollment(node)));
+    var invited = new TreeMap<String, LabFabricDescription.Member>();
+    for (var node : intent.nodes().values()) {
+      if (topology.hasNode(node.name()) && topology.node(node.name()).isBooted()) {
+        requireBootable(intent, node);
+        invited.put(node.name(), member(intent, node.name(), node.roles(), node.site(), ""));
+      } else {
+        directories.put(node.name(), paths.enrollment(node.name()));
+      }
+    }
     try {
       var root = RootKeyDirectory.create(paths.offlineRoot(), random);
       var authority =
@@ -54,12 +65,28 @@ final class OfflineLabEnroller {
           new OfflineNodeGrantIssuer(paths.journal(authorityNode), underlay(topology));
       var enrolled =
           new NodeEnrollmentAdmin(authority, paths.intent(), grantIssuer).enroll(directories);
-      if (!enrolled.problems().isEmpty()) {
-        throw toException(enrolled.problems());
+      var problems =
+          enrolled.problems().stream()
+              .filter(each -> !each.contains("has no registered keys yet"))
+              .toList();
+      if (!problems.isEmpty()) {
+        throw toException(problems);
       }
-      return fabric(authorityNode, intent, enrolled);
+      return fabric(authorityNode, intent, enrolled, invited);
     } catch (IOException failed) {
       throw new LabException("failed to enroll the nodes: " + failed.getMessage(), failed);
+    }
+  }
+
+  private static void requireBootable(Intent intent, Intent.NodeIntent node) {
+    var cloud = intent.fabric().cloud();
+    boolean hasOtherCni = cloud != null && cloud.cni() != Cni.SELVEDGE;
+    if (node.roles().contains(NodeRole.CLOUD)
+        || (hasOtherCni && !node.roles().contains(NodeRole.EDGE))) {
+      throw new LabException(
+          ("%s cannot be a booted host, because it may run the authority or uses the cloud's CNI;"
+                  + " remove its field 'host'")
+              .formatted(node.name()));
     }
   }
 
@@ -104,27 +131,28 @@ final class OfflineLabEnroller {
   }
 
   private static LabFabricDescription fabric(
-      String authorityNode, Intent intent, NodeEnrollmentAdmin.EnrollmentResult enrolled) {
-    var members = new TreeMap<String, LabFabricDescription.Member>();
+      String authorityNode,
+      Intent intent,
+      NodeEnrollmentAdmin.EnrollmentResult enrolled,
+      Map<String, LabFabricDescription.Member> invited) {
+    var members = new TreeMap<>(invited);
     for (var grant : enrolled.grants()) {
-      members.put(grant.name(), member(intent, grant));
+      var address = grant.fabricAddress().toString();
+      members.put(grant.name(), member(intent, grant.name(), grant.roles(), grant.site(), address));
     }
     return new LabFabricDescription(authorityNode, protectedCidrs(enrolled.published()), members);
   }
 
-  private static LabFabricDescription.Member member(Intent intent, NodeGrant grant) {
-    var name = intent.fabric().cluster() + "." + grant.name();
+  private static LabFabricDescription.Member member(
+      Intent intent, String node, Set<NodeRole> roles, String site, String fabricAddress) {
+    var name = intent.fabric().cluster() + "." + node;
     var communities =
         intent.communities().values().stream()
             .filter(one -> one.members().contains(name))
             .map(Intent.CommunityIntent::name)
             .toList();
     return new LabFabricDescription.Member(
-        grant.name(),
-        grant.roles().stream().map(NodeRole::toString).toList(),
-        grant.site(),
-        grant.fabricAddress().toString(),
-        communities);
+        node, roles.stream().map(NodeRole::toString).toList(), site, fabricAddress, communities);
   }
 
   private static List<Cidr> protectedCidrs(List<SignedRecord> published) {

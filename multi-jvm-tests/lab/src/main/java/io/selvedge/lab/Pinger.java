@@ -20,14 +20,20 @@ import org.jspecify.annotations.Nullable;
 public final class Pinger implements AutoCloseable {
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
+  /** A shell script that runs a command in a booted host, which signals cannot reach. */
+  private static final String INTERRUPT_AT_END_OF_INPUT =
+      "exec 3<&0; (read -r _ <&3; kill -INT $$) >/dev/null 2>&1 & exec \"$@\"";
+
   private final String flow;
   private final Process process;
+  private final boolean isInBootedHost;
   private final PingOutput output = new PingOutput();
   private final Thread reader;
   private final Instant startedAt = Instant.now();
   private String lastLine = "no output yet";
 
-  private Pinger(String flow, Process process) {
+  private Pinger(String flow, Process process, boolean isInBootedHost) {
+    this.isInBootedHost = isInBootedHost;
     this.flow = flow;
     this.process = process;
     this.reader = Thread.ofVirtual().name("ping " + flow).start(this::read);
@@ -45,9 +51,15 @@ public final class Pinger implements AutoCloseable {
       ping.addAll(List.of("-I", source));
     }
     ping.add(to);
+    if (from.isInBootedHost()) {
+      ping.addAll(0, List.of("sh", "-c", INTERRUPT_AT_END_OF_INPUT, "sh"));
+    }
     var command = from.command(ping);
     try {
-      return new Pinger(flow, new ProcessBuilder(command).redirectErrorStream(true).start());
+      return new Pinger(
+          flow,
+          new ProcessBuilder(command).redirectErrorStream(true).start(),
+          from.isInBootedHost());
     } catch (IOException missing) {
       throw new LabException("failed to run ping; install the package iputils-ping", missing);
     }
@@ -80,7 +92,15 @@ public final class Pinger implements AutoCloseable {
   }
 
   private void interrupt() {
-    ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
+    if (!isInBootedHost) {
+      ProcessRunner.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
+      return;
+    }
+    try {
+      process.getOutputStream().close();
+    } catch (IOException failed) {
+      throw new LabException("failed to stop ping " + flow, failed);
+    }
   }
 
   private PingReport report(int until) {

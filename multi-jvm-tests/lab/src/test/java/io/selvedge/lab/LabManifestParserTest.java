@@ -90,6 +90,37 @@ class LabManifestParserTest {
   }
 
   @Test
+  void readsBootedHosts() throws IOException {
+    var document =
+        """
+        apiVersion: selvedge.io/v1alpha1
+        kind: Lab
+        spec:
+          sites: [{ name: a, subnet: 192.168.1.0/24 }]
+          nodes:
+            - { name: edge1, site: a, address: 192.168.1.2, host: container }
+            - { name: edge2, site: a, address: 192.168.1.3, host: qemu, release: trixie, packages: [connman] }
+        """;
+    write(document);
+    var topology = LabManifests.read(directory).topology();
+    assertThat(topology.nodes())
+        .extracting(LabTopology.Node::host)
+        .containsExactly(
+            new LabTopology.Host(LabTopology.HostKind.CONTAINER, "bookworm", List.of()),
+            new LabTopology.Host(LabTopology.HostKind.QEMU, "trixie", List.of("connman")));
+    write(LabManifestParser.text("demo", topology));
+    assertThat(LabManifests.read(directory).topology()).isEqualTo(topology);
+
+    write(document.replace("container", "docker").replace("connman", "a;b"));
+    assertThatThrownBy(() -> LabManifests.read(directory).topology())
+        .hasMessageContaining("spec.nodes[0].host: 'docker' is not a valid kind of host")
+        .hasMessageContaining("spec.nodes[1].packages[0]: 'a;b' is not a valid package name");
+    write(document.replace("qemu", "namespace"));
+    assertThatThrownBy(() -> LabManifests.read(directory).topology())
+        .hasMessageContaining("spec.nodes[1].release: needs a booted host");
+  }
+
+  @Test
   void reportsEveryErrorWithLineFieldAndFix() throws IOException {
     write(
         """

@@ -122,7 +122,11 @@ public record CniChain(Path conflist, Path plugins, Path results, CommandRunner 
             "CNI_PATH",
             plugins.toString());
     var command = List.of(plugins + "/" + plugin.get("type"));
-    var output = commands.attempt(environment, JSON.std.asString(config), command);
+    // A booted host does not receive the environment of this process.
+    var line = new ArrayList<>(List.of("env"));
+    environment.forEach((name, value) -> line.add(name + "=" + value));
+    line.addAll(command);
+    var output = commands.attempt(JSON.std.asString(config), line);
     if (output.exit() != 0) {
       throw commands.failed(command, output);
     }

@@ -1,0 +1,21 @@
+apiVersion: v1
+kind: Node
+metadata:
+  name: cloud1
+  labels: { node-role.kubernetes.io/connector: "" }
+spec: { podCIDRs: [10.244.0.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge1
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.1.0/24] }
+---
+apiVersion: v1
+kind: Node
+metadata:
+  name: edge2
+  annotations: { fabedge.io/node-public-addresses: "10.99.2.2" }
+  labels: { node-role.kubernetes.io/edge: "" }
+spec: { podCIDRs: [10.244.2.0/24] }
