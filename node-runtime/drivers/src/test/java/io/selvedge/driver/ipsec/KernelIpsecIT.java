@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 /** Runs the charon contract with kernel ESP. */
 @EnabledIf(
     value = "kernelSupportsEsp",
-    disabledReason = "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
+    disabledReason = "this kernel has no ESP; deploy/validation/debian-kernel.sh runs it in QEMU")
 @Tag("kernel")
 class KernelIpsecIT extends CharonSupervisorContract {
   /**

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 /** Runs the charon contract with the ESP plugin against kernel ESP. */
 @EnabledIf(
     value = "io.selvedge.driver.ipsec.KernelIpsecIT#kernelSupportsEsp",
-    disabledReason = "this kernel has no ESP; multi-jvm-tests/kernel-esp.sh runs it in an emulator")
+    disabledReason = "this kernel has no ESP; deploy/validation/debian-kernel.sh runs it in QEMU")
 @Tag("kernel")
 class KernelPeerIT extends CharonSupervisorContract {
   @Override
