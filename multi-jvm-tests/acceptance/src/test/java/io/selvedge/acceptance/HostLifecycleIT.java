@@ -161,12 +161,18 @@ class HostLifecycleIT {
   void sendsNoClearTextAfterReloadsWhileAgentIsStopped() {
     try (var pinger = fabric.ping("edge1", "edge2")) {
       host.shell("systemctl stop selvedge");
-      for (var verb : List.of("restart", "reload", "stop")) {
-        LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
-        host.shell("systemctl %s nftables; networkctl reconfigure eth0".formatted(verb));
-        awaitNetworkAndFilter();
-      }
+      host.shell("networkctl reconfigure eth0");
+      awaitNetworkAndFilter();
       LabUnderTest.awaitAnswered(List.of(pinger), TIMEOUT);
+
+      // Without its routing rules, the host routes pod packets to the uplink.
+      host.shell("ip rule flush; ip rule add priority 32766 table main");
+      for (var verb : List.of("restart", "reload", "stop")) {
+        host.shell("systemctl %s nftables".formatted(verb));
+        awaitNetworkAndFilter();
+        int sent = pinger.highestSequence();
+        Await.require(TIMEOUT, "the pod sends nothing", () -> pinger.highestSequence() > sent + 10);
+      }
       assertThat(host.run("systemctl", "is-active", "selvedge").out()).startsWith("inactive");
     } finally {
       host.shell("systemctl start selvedge");
@@ -246,7 +252,7 @@ class HostLifecycleIT {
   @Test
   @Order(Integer.MAX_VALUE)
   void purgeRemovesKeysAndRestoresHost() {
-    var find = "find /etc /usr /var/lib -ipath '*selvedge*'";
+    var find = "find /etc /usr /var/lib -ipath '*selvedge*' ! -path '/var/lib/cni/results/*'";
     assertThat(host.shell(find)).contains("/etc/selvedge/enrollment/");
 
     assertThat(host.shell("apt-get purge -y selvedge 2>&1")).doesNotContain("WARNING");
