@@ -75,7 +75,7 @@ final class NodeUninstallCommand extends CliCommand {
       }
       var services = new HostServices(Path.of("/"), CommandRunner.HOST);
       services.systemctl("stop", "selvedge-filter"); // Its guard would restore the firewall.
-      HostInstaller.remove(CniDirectoryDetector.detect(settings));
+      HostInstaller.remove(CniDirectoryDetector.detect(settings, () -> {}));
       new SystemdUnits(services.root()).remove();
       services.remove();
       next.add("install another network plugin, then restart the pods on this host");
