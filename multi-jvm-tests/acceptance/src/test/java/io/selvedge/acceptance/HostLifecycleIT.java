@@ -32,7 +32,8 @@ class HostLifecycleIT {
 
   /**
    * Installs two units. A pod sends from the start of the boot, and a dialer brings up the network
-   * without waiting for network-pre.target, as modem dialers do.
+   * without waiting for network-pre.target, as modem dialers do. It then leaves eth0 to
+   * systemd-networkd.
    */
   private static final String EARLY_SENDER =
       """
@@ -63,6 +64,8 @@ class HostLifecycleIT {
       ExecStart=ip route add default via 192.168.50.1
       ExecStart=-ip netns exec early ping -qi 0.05 -w 2 10.244.2.2
       ExecStart=sh -c 'nft list counters >/run/dropped'
+      ExecStart=ip address flush eth0
+      ExecStart=ip link set eth0 down
       END
       systemctl add-wants sysinit.target pod.service
       systemctl add-wants multi-user.target dialer.service
