@@ -127,7 +127,7 @@ final class IntentTranslationRun {
     var grants = acked.backlog().grants;
     intent.keys().keySet().stream()
         .filter(name -> !grants.containsKey(name))
-        .forEach(names.nodes()::add);
+        .forEach(name -> names.nodes().add(name));
     grants.forEach((name, grant) -> {
       var node = intent.nodes().get(name);
       var changed = difference(grant.communities(), node == null ? Set.of() : communitiesOf(name));
