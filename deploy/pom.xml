@@ -114,7 +114,7 @@
                 <phase>package</phase>
                 <goals><goal>jdeb</goal></goals>
                 <configuration>
-                  <deb>${package}/selvedge_[[version]]_${architecture}.deb</deb>
+                  <deb>${package}/${deb.name}_[[version]]_${architecture}.deb</deb>
                   <controlDir>${project.basedir}/package/control</controlDir>
                   <attach>false</attach>
                   <dataSet>

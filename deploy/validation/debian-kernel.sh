@@ -14,12 +14,12 @@ junit=$(sed -n 's,.*<junit.version>\(.*\)</junit.version>,\1,p' pom.xml)
 ./mvnw -q -B -pl node-runtime/drivers -am -Dquick -DskipTests package dependency:copy-dependencies -DoutputDirectory="$files/tests"
 ./mvnw -q -B -N dependency:copy -Dartifact="org.junit.platform:junit-platform-console-standalone:$junit" -DoutputDirectory="$files/junit"
 rm "$files"/tests/{jqwik,archunit}*
-cp -r node-runtime/drivers/target/quick/target/test-classes target/dist/{dev,*.so} "$files"
+cp -r node-runtime/drivers/target/quick/target/test-classes target/dist/{dev,lib,*.so,cloud.j{ar,vmoptions},selvedge.jar} "$files"
 tar -cC "$files" . | lab exec edge1 -- tar -xC /opt
 
 lab exec edge1 -- bash -e -o pipefail -c "$(cat <<'END'
 dist=/usr/lib/selvedge/dist
-mv /opt/dev /opt/*.so $dist
+cp -r /opt/{dev,lib,*.so,cloud.j{ar,vmoptions},selvedge.jar} $dist # The package for edges lacks these.
 java() { $dist/../java/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --sun-misc-unsafe-memory-access=allow -Dselvedge.dist=$dist "$@"; }
 lab() { java -cp $dist/selvedge.jar:$dist/dev/devtools.jar io.selvedge.devtools.DevTools lab "$@"; }
 on() { ip netns exec "selv-lab-$1" "${@:2}"; }

@@ -17,7 +17,7 @@ type mmdebstrap >/dev/null || apt-get install -qq -y --no-install-recommends mmd
 [[ "${releases[*]}" != *noble* ]] || [ -e /usr/share/keyrings/ubuntu-archive-keyring.gpg ] ||
   apt-get install -qq -y ubuntu-keyring >/dev/null || fail "noble needs the package ubuntu-keyring, which Debian 12 lacks; install it, or test only bookworm and trixie"
 ./selvedge package >/dev/null
-package=(target/package/*.deb)
+package=(target/package/selvedge_*.deb)
 needs="$(dpkg-deb -f "$package" Depends Recommends | cut -d: -f2 | tr -d ' ' | paste -sd,)"
 needs+=,iputils-ping,socat,conntrack,iptables,bind9-dnsutils # for the demo
 dist=/usr/lib/selvedge/dist

@@ -136,6 +136,13 @@ class HostLifecycleIT {
   }
 
   @Test
+  void storesNothingOfCloudNodes() {
+    assertThat(host.shell("find /usr/lib/selvedge/dist"))
+        .contains("/edge.jar")
+        .doesNotContain("cloud", "postgresql", "kubernetes-client");
+  }
+
+  @Test
   void cannotChangeRealHost() {
     assertThat(
             host.shell(
@@ -248,7 +255,7 @@ class HostLifecycleIT {
       fabric.assertNothingLost(List.of(pinger));
     }
 
-    assertThat(host.shell("dpkg-query --show selvedge")).contains("+next");
+    assertThat(host.shell("dpkg-query --show selvedge-edge")).contains("+next");
     assertThat(host.shell(agent)).isNotEqualTo(before);
   }
 
@@ -258,7 +265,7 @@ class HostLifecycleIT {
     var find = "find /etc /usr /var/lib -ipath '*selvedge*' ! -path '/var/lib/cni/results/*'";
     assertThat(host.shell(find)).contains("/etc/selvedge/enrollment/");
 
-    assertThat(host.shell("apt-get purge -y selvedge 2>&1")).doesNotContain("WARNING");
+    assertThat(host.shell("apt-get purge -y selvedge-edge 2>&1")).doesNotContain("WARNING");
 
     assertThat(host.shell(find)).isEmpty();
     assertThat(host.shell("nft list ruleset; ip link; ip netns; " + IKE_PORT_OWNERS))

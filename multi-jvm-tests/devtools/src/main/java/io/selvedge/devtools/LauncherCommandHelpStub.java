@@ -133,7 +133,7 @@ abstract sealed class LauncherCommandHelpStub implements Runnable {
   /** Declares the help and options for {@code selvedge package}. */
   @Command(
       name = "package",
-      description = "Build the Debian package in target/package.",
+      description = "Build the Debian packages in target/package.",
       footer = {"  selvedge package", "  selvedge package --arch arm64"})
   @SuppressWarnings("UnusedVariable") // picocli reads the field by reflection
   static final class BuildPackage extends LauncherCommandHelpStub {

@@ -100,8 +100,7 @@ public record NodeLauncher(Path dist) {
     var file = dist.resolve(name);
     if (!Files.exists(file)) {
       throw CommandException.failed(
-          ("%s is missing, and the node cannot start without it: run the"
-                  + " command again from a complete build")
+          "%s is missing, and the node cannot start without it: use a complete build, such as the package selvedge"
               .formatted(file));
     }
     return file;
