@@ -83,11 +83,7 @@ class KernelEspHostIT {
     var fabric = lab.fabric();
     fabric.lab().links().shape("plant", LinkProfile.parse(profile));
     var pod = fabric.lab().podAddress("edge1-a");
-    return fabric
-        .lab()
-        .netns("edge2-a")
-        .run("ping", "-q", "-c400", "-i0.01", pod)
-        .out();
+    return fabric.lab().netns("edge2-a").run("ping", "-q", "-c400", "-i0.01", pod).out();
   }
 
   private static long replayDrops() {
