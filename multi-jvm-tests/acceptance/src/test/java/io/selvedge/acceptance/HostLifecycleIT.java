@@ -75,8 +75,8 @@ class HostLifecycleIT {
   private static BootedHostLab lab;
   private static LabUnderTest fabric;
   private static BootedHost host;
-  private static String installedArchives;
-  private static String survivingArchives;
+  private static String installedArchives = "";
+  private static String survivingArchives = "";
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
