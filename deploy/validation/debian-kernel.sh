@@ -15,7 +15,7 @@ junit=$(sed -n 's,.*<junit.version>\(.*\)</junit.version>,\1,p' pom.xml)
 ./mvnw -q -B -N dependency:copy -Dartifact="org.junit.platform:junit-platform-console-standalone:$junit" -DoutputDirectory="$files/junit"
 rm "$files"/tests/{jqwik,archunit}*
 cp -r node-runtime/drivers/target/quick/target/test-classes target/dist/{dev,lib,*.so,cloud.j{ar,vmoptions},selvedge.jar} "$files"
-tar -cC "$files" . | lab exec edge1 -- tar -xC /opt
+tar -cC "$files" . | lab exec edge1 -- tar -mxC /opt
 
 lab exec edge1 -- bash -e -o pipefail -c "$(cat <<'END'
 dist=/usr/lib/selvedge/dist
@@ -28,7 +28,7 @@ aa-teardown # The profile of swanctl does not allow the sockets of these tests.
 ipsec=io.selvedge.driver.ipsec
 java -cp "/opt/junit/*:/opt/test-classes:$dist/lib/*:/opt/tests/*" org.junit.platform.console.ConsoleLauncher execute --disable-banner \
   --details=summary --fail-if-no-tests -c $ipsec.KernelIpsecIT -c $ipsec.KernelPeerIT \
-  --select-method=$ipsec.UserspaceIpsecIT#{autoModeKeepsUserspaceEspButPrefersKernelOnNewNode,switchesToKernelEspOrFailsWithHint} | tee /tmp/results
+  --select-method=$ipsec.UserspaceIpsecIT#{autoModeUndoesAConfiguredBackendButKeepsAFallback,switchesToKernelEspOrFailsWithHint} | tee /tmp/results
 grep -q ' 0 containers skipped' /tmp/results
 
 to_ipip() { # NODE OVERLAY_ADDRESS PEER_OVERLAY_ADDRESS PEER_HOST_ADDRESS PEER_BLOCK
