@@ -57,6 +57,21 @@ public final class ConnectorEndpointSelector {
         (name, known) -> machines.put(name, new ConnectorEndpointStateMachine(log, known)));
   }
 
+  /**
+   * Returns the choices for the plans before the first step, with the arguments of {@link #start}.
+   * They keep the connections that an earlier process has loaded.
+   */
+  public static Map<String, ConnectorChoice> initialChoices(
+      Set<Transport> allowed, Map<String, List<ConnectorEndpoint>> remembered) {
+    var choices = new TreeMap<String, ConnectorChoice>();
+    remembered.forEach((name, known) ->
+        known.stream()
+            .filter(each -> allowed.contains(each.transport()))
+            .findFirst()
+            .ifPresent(last -> choices.put(name, new ConnectorChoice(last, null, List.of()))));
+    return choices;
+  }
+
   ConnectorEndpointActions step(
       NodeNetworkPlan plan,
       IkeSaAndRouteSnapshot observed,

@@ -199,6 +199,17 @@ class ConnectorEndpointSelectorTest {
   }
 
   @Test
+  void plansTheEndpointOfThePreviousProcessIfItsTransportIsAllowed() {
+    var remembered = Map.of("cloud1", List.of(stream(Transport.TCP), udp(4500)));
+
+    assertThat(ConnectorEndpointSelector.initialChoices(EnumSet.allOf(Transport.class), remembered))
+        .containsExactly(
+            Map.entry("cloud1", new ConnectorChoice(stream(Transport.TCP), null, List.of())));
+    assertThat(ConnectorEndpointSelector.initialChoices(Set.of(Transport.TLS), remembered))
+        .isEmpty();
+  }
+
+  @Test
   void usesOnlyTheForcedTransport() {
     logic.endpoints().start(Set.of(Transport.TLS), Map.of());
     assertThat(run(900, ALL, ALL)).containsExactly(stream(Transport.TLS));

@@ -4,7 +4,6 @@ package io.selvedge.lab;
 
 import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.disk.AtomicFile;
-import io.selvedge.driver.CommandRunner;
 import io.selvedge.lab.cni.CniChain;
 import io.selvedge.model.IpAddress;
 import java.io.IOException;
@@ -228,7 +227,8 @@ options ndots:5
           conflist,
           CniChain.DEBIAN_PLUGIN_DIR,
           paths.cniResults(pod.node()),
-          new CommandRunner(booted.command(List.of()), BOOTED_CNI_TIMEOUT));
+          booted.command(List.of()),
+          BOOTED_CNI_TIMEOUT);
     }
     return new CniChain(
         conflist,

@@ -103,6 +103,7 @@ record NodeWiring(
   @Override
   public Behavior<ReplicationActor.Command> replication(Consumer<NodeAgentInputEvent> core) {
     core.accept(new FileUsedPeerStore(settings.dataDir()).initialUsage());
+    core.accept(discovery().initialChoices());
     return ReplicationActor.create(
         settings, identity, statusRegistry, kernel::changes, core, reporting::rejected);
   }
@@ -198,7 +199,7 @@ record NodeWiring(
             reflected ->
                 new HostNatTraversal(
                     settings.stunPort(), sockets, reflected, settings.joinPort(), statusRegistry),
-            new HostConnectorDiscovery(settings.dataDir(), connector.transports(), statusRegistry),
+            discovery(),
             new FileUsedPeerStore(settings.dataDir()),
             statusRegistry.problems(),
             activity,
@@ -206,6 +207,11 @@ record NodeWiring(
         statusRegistry,
         NodeAgent.PRESSURE::isHigh,
         MonotonicClock::nowMillis);
+  }
+
+  private HostConnectorDiscovery discovery() {
+    return new HostConnectorDiscovery(
+        settings.dataDir(), settings.connector().transports(), statusRegistry);
   }
 
   private TunnelPathController.ProberFactory probers(Purpose use, ProbeRateController rate) {

@@ -8,6 +8,7 @@ import io.selvedge.model.IpAddress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -53,6 +54,11 @@ public record CniChain(Path conflist, Path plugins, Path results, CommandRunner 
 
   public CniChain(Path conflist, Path plugins, Path results, List<String> commandPrefix) {
     this(conflist, plugins, results, new CommandRunner(commandPrefix));
+  }
+
+  public CniChain(
+      Path conflist, Path plugins, Path results, List<String> commandPrefix, Duration timeout) {
+    this(conflist, plugins, results, new CommandRunner(commandPrefix, timeout));
   }
 
   /** Attaches a pod to the network (CNI ADD) and returns the assigned addresses. */

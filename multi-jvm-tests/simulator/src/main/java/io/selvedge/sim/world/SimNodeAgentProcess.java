@@ -55,6 +55,7 @@ public final class SimNodeAgentProcess {
 
   void start() {
     handle(node.usedPeers().initialUsage());
+    handle(node.discovery().initialChoices());
     host.tick();
     host.probeOnDemandPeers();
     replica.open();

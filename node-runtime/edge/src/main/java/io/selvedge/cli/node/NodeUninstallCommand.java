@@ -50,8 +50,10 @@ final class NodeUninstallCommand extends CliCommand {
               + " stores the fabric's authority, whose directory is never deleted.")
   private boolean purge;
 
-  /** Prints what a purge would delete, for the Debian package, and changes nothing. */
-  @Option(names = "--list-files", hidden = true)
+  @Option(
+      names = "--list-files",
+      hidden = true,
+      description = "Print what a purge would delete, for the Debian package, and change nothing.")
   private boolean listFiles;
 
   @Override

@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.paths;
 
+import io.selvedge.node.core.NodeAgentInputEvent;
+import io.selvedge.paths.select.ConnectorEndpointSelector;
 import io.selvedge.plan.ConnectorChoice;
 import io.selvedge.plan.ConnectorEndpoint;
 import io.selvedge.plan.ConnectorEndpoint.Transport;
@@ -24,6 +26,12 @@ public interface ConnectorDiscovery {
   /** Returns the argument of the last call of {@link #save}, also in an earlier process. */
   default Map<String, List<ConnectorEndpoint>> load() {
     return Map.of();
+  }
+
+  /** Returns the event that must precede the node's first plan. */
+  default NodeAgentInputEvent initialChoices() {
+    return new NodeAgentInputEvent.ConnectorsChosen(
+        ConnectorEndpointSelector.initialChoices(transports(), load()));
   }
 
   /** Stores the endpoints that have worked, by connector name. */
