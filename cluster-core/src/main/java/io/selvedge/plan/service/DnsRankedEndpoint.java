@@ -14,12 +14,20 @@ import java.util.List;
  * omits only endpoints that are not ready and still lists unreachable ones, because the members of
  * a StatefulSet must find each other during a network partition.
  *
+ * <p>An address on a LAN is published only within its site, because sites may use the same range.
+ * Elsewhere, a host-network endpoint has its node's gateway address, and a device is omitted.
+ *
  * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if
  *     no topology preference applies
- * @param omitted whether the endpoint of a global Service is left out regardless of its verdict
+ * @param onLan whether the result depends on the client's site
+ * @param omitted whether the endpoint is left out regardless of its verdict
  */
 public record DnsRankedEndpoint(
-    ServiceEndpointCandidate candidate, Verdict verdict, TopologyLevel nearness, boolean omitted) {
+    ServiceEndpointCandidate candidate,
+    Verdict verdict,
+    TopologyLevel nearness,
+    boolean onLan,
+    boolean omitted) {
   /**
    * The endpoint selection results in the order in which DNS answers list them, best first. Results
    * that exclude an endpoint from DNS answers come last.
@@ -50,19 +58,25 @@ public record DnsRankedEndpoint(
         !spec.options().topologyLevels().isEmpty()
             ? spec.options().topologyLevels()
             : nearest ? List.of(TopologyLevel.values()) : List.<TopologyLevel>of();
+    boolean onLan = locality.isOnLan(candidate);
+    var address =
+        onLan && !locality.shares(TopologyLevel.SITE, pod.node(), "")
+            ? locality.addressInTunnels(candidate)
+            : candidate.address();
     return new DnsRankedEndpoint(
-        candidate,
+        address == null ? candidate : candidate.withAddress(address),
         verdict(candidate, spec, locality),
         steps.stream()
             .filter(step ->
                 !candidate.isRemote() && locality.shares(step, pod.node(), pod.attributes().zone()))
             .findFirst()
             .orElse(TopologyLevel.ALL),
-        false);
+        onLan,
+        address == null);
   }
 
   DnsRankedEndpoint omit() {
-    return new DnsRankedEndpoint(candidate, verdict, nearness, true);
+    return new DnsRankedEndpoint(candidate, verdict, nearness, onLan, true);
   }
 
   /** Returns whether the endpoint is ready and this node can reach it. */

@@ -33,6 +33,10 @@ public final class EndpointReachabilitySnapshot {
   private final TrustedFabricView view;
   private final NodeNetworkPlan plan;
   private final NodeGrant own;
+
+  /** The node from whose location endpoints are judged. Only a DNS fallback uses another node. */
+  private final NodeGrant client;
+
   private final ServiceProxyNodeConfig baseConfig;
   private final Map<RecordSubjectId, FlapDampedLinkState> links;
   private final PersistentSortedSet<Cidr> reachablePrefixes;
@@ -43,6 +47,7 @@ public final class EndpointReachabilitySnapshot {
       TrustedFabricView view,
       NodeNetworkPlan plan,
       NodeGrant own,
+      NodeGrant client,
       ServiceProxyNodeConfig baseConfig,
       Map<RecordSubjectId, FlapDampedLinkState> links,
       PersistentSortedSet<Cidr> reachablePrefixes,
@@ -51,6 +56,7 @@ public final class EndpointReachabilitySnapshot {
     this.remote = new ReachableRemoteEndpoints(view, plan, own, links, exports);
     this.plan = plan;
     this.own = own;
+    this.client = client;
     this.baseConfig = baseConfig;
     this.links = Map.copyOf(links);
     this.reachablePrefixes = reachablePrefixes;
@@ -107,6 +113,7 @@ public final class EndpointReachabilitySnapshot {
         view,
         plan,
         grant,
+        grant,
         baseConfig,
         links,
         reachablePrefixes(plan, baseConfig, previous),
@@ -115,10 +122,22 @@ public final class EndpointReachabilitySnapshot {
 
   /** Returns a snapshot that includes the Services that other clusters export. */
   public EndpointReachabilitySnapshot withExports(TrustedServiceExports exports) {
-    return exports.isEmpty()
-        ? this
-        : new EndpointReachabilitySnapshot(
-            view, plan, own, baseConfig, links, reachablePrefixes, exports);
+    return exports.isEmpty() ? this : with(exports, null);
+  }
+
+  /**
+   * Returns a snapshot with these exports for the pods of a node, or of this node if it is null.
+   */
+  EndpointReachabilitySnapshot with(TrustedServiceExports exports, @Nullable NodeGrant other) {
+    return new EndpointReachabilitySnapshot(
+        view,
+        plan,
+        own,
+        other == null ? own : other,
+        baseConfig,
+        links,
+        reachablePrefixes,
+        exports);
   }
 
   public ImportedServices imports() {
@@ -145,6 +164,7 @@ public final class EndpointReachabilitySnapshot {
         : new EndpointReachabilitySnapshot(
             view,
             plan,
+            grant,
             grant,
             ServiceProxyNodeConfig.OTHER_CNI,
             links,
@@ -240,7 +260,8 @@ public final class EndpointReachabilitySnapshot {
 
   /**
    * Returns the route to an endpoint. Tunnels do not lead to devices on a node's LAN, so only the
-   * nodes of the same site reach such a device, through the LAN.
+   * nodes of the same site reach such a device, through the LAN. If its node has left the fabric,
+   * its site is unknown, and no node uses it.
    */
   Route route(ServiceEndpointCandidate endpoint) {
     var node = endpoint.pod().node();
@@ -249,12 +270,11 @@ public final class EndpointReachabilitySnapshot {
     if (exporter != null && exporter.isRemote()) {
       return remote.route(exporter.cluster(), address);
     }
-    if (!endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE) || node == null) {
+    if (!endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE)) {
       return route(node, address);
     }
-    var direct = route(self().equals(node) ? node : null, address);
-    return direct.reach() != Reachability.UNDERLAY || shares(TopologyLevel.SITE, node, "")
-        ? direct
+    return shares(TopologyLevel.SITE, node, "")
+        ? route(self().equals(node) ? node : null, address)
         : new Route(Reachability.NONE, address, FlapDampedLinkState.STABLE);
   }
 
@@ -286,10 +306,20 @@ public final class EndpointReachabilitySnapshot {
   }
 
   /**
-   * Returns the address at which other clusters reach a local endpoint, or null if they cannot. For
-   * a host-network endpoint, this is the gateway address of its node's pod CIDR.
+   * Returns whether an endpoint is a device or in an edge's host network. At another site, its
+   * address may belong to an unrelated host.
    */
-  public @Nullable IpAddress addressForOtherClusters(ServiceEndpointCandidate endpoint) {
+  boolean isOnLan(ServiceEndpointCandidate endpoint) {
+    var grant = grant(endpoint.pod().node());
+    return endpoint.pod().attributes().has(EndpointFlag.LAN_DEVICE)
+        || (grant != null && grant.isEdge() && !isOverlayAddress(endpoint.address()));
+  }
+
+  /**
+   * Returns the address at which other sites and clusters reach an endpoint of this cluster, or
+   * null if they cannot. For a host-network endpoint, this is the gateway address of its node.
+   */
+  public @Nullable IpAddress addressInTunnels(ServiceEndpointCandidate endpoint) {
     var address = endpoint.address();
     var grant = grant(endpoint.pod().node());
     var settings = view.fabricSettings();
@@ -377,7 +407,7 @@ public final class EndpointReachabilitySnapshot {
   }
 
   /**
-   * Returns whether an endpoint's node shares the given topology level with the local node.
+   * Returns whether an endpoint's node shares the given topology level with the client's node.
    *
    * @param zone the endpoint's zone, used if its node is unknown
    */
@@ -385,7 +415,7 @@ public final class EndpointReachabilitySnapshot {
     var there = grant(node);
     return switch (level) {
       case NODE -> self().equals(node);
-      case SITE -> there != null && own.site().equals(there.site());
+      case SITE -> there != null && client.site().equals(there.site());
       case ZONE -> !own.zone().isEmpty() && own.zone().equals(there == null ? zone : there.zone());
       case REGION ->
           there != null && !own.region().isEmpty() && own.region().equals(there.region());

@@ -3,6 +3,7 @@
 package io.selvedge.plan.service;
 
 import io.selvedge.model.FabricDnsSettings;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.RecordSubjectId;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.service.TrustedServiceExports;
@@ -37,10 +38,15 @@ public record ServiceDnsSnapshot(
    * grows with the size of the fabric.
    */
   public @Nullable ServiceFrontendPlanner frontendTable() {
+    return frontendTable(null);
+  }
+
+  /** Builds the frontend table for the site of a node, or for this node's site if it is null. */
+  public @Nullable ServiceFrontendPlanner frontendTable(@Nullable NodeGrant client) {
     var locality = EndpointReachabilitySnapshot.forDns(view, plan, links, null);
     return locality == null
         ? null
-        : new ServiceFrontendPlanner(services, locality.withExports(exports));
+        : new ServiceFrontendPlanner(services, locality.with(exports, client));
   }
 
   /**

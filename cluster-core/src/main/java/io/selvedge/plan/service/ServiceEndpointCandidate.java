@@ -47,6 +47,10 @@ public record ServiceEndpointCandidate(
     return new ServiceEndpointCandidate(exported, address, claim, lastResort, cluster);
   }
 
+  ServiceEndpointCandidate withAddress(IpAddress other) {
+    return new ServiceEndpointCandidate(pod, other, claim, lastResort, exporter);
+  }
+
   /** Returns whether the endpoint is in another cluster. */
   public boolean isRemote() {
     return exporter != null && exporter.isRemote();

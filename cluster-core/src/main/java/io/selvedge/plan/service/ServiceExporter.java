@@ -215,7 +215,7 @@ public final class ServiceExporter {
     var obstacle = "it has no ready endpoint";
     boolean mayBeOffline = false;
     for (var each : ServiceEndpointCandidate.of(spec, from.claimsOf(spec.id()), locality)) {
-      var address = locality.addressForOtherClusters(each);
+      var address = locality.addressInTunnels(each);
       var node =
           each.pod().node() != null
               ? each.pod().node()

@@ -333,6 +333,9 @@ class ServiceEndpointSelectorTest {
     assertThat(verdicts(till(device.withNode(node(2))))).isEqualTo("ALL: 192.168.0.71; ");
     assertThat(verdicts(till(device.withNode(node(16)))))
         .isEqualTo("ALL: ; 192.168.0.71 NOT_ALLOWED");
+    assertThat(verdicts(till(device.withNode(null))))
+        .as("its node has left the fabric")
+        .isEqualTo("ALL: ; 192.168.0.71 NOT_ALLOWED");
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.selvedge.dns.zone.DnsZoneSettings;
 import io.selvedge.dns.zone.LocalDnsZones;
 import io.selvedge.model.FabricDnsSettings;
 import io.selvedge.model.IpAddress;
+import io.selvedge.plan.service.DnsRankedEndpoint;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -145,11 +146,20 @@ public final class DnsResponder {
   private void lookUp(DnsQuery query, DnsReplyChannel requester) {
     var request = query.request();
     var localAnswer = answerLocally(request.question());
+    var clientZones =
+        localAnswer != null && localAnswer.endpoints().stream().anyMatch(DnsRankedEndpoint::onLan)
+            ? zones.forNodeAt(requester.client().address())
+            : null;
+    if (clientZones != null) {
+      localAnswer = clientZones.answer(request.question());
+    }
     if (localAnswer != null && localAnswer.alias() == null) {
       var answer =
           new EncodedDnsAnswer(
               request.question().name(), localAnswer.sections(), localAnswer.rotatable());
-      zoneCache.put(query, answer);
+      if (clientZones == null) { // All sites share the cache.
+        zoneCache.put(query, answer);
+      }
       send(query, requester, answer, DnsResponseSource.ZONE);
     } else if (!requester.client().local()) {
       // External clients get no recursion, not even for public names under "global".

@@ -4,6 +4,7 @@ package io.selvedge.dns.zone;
 
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.ClusterSetServicePlanner;
 import io.selvedge.plan.service.DnsRankedEndpoint;
@@ -32,13 +33,16 @@ final class DnsServiceLookup {
   private static final int CACHE_SIZE = 8;
 
   private final ServiceDnsSnapshot facts;
+  private final @Nullable NodeGrant client;
   private final Map<String, Entry> cache = new HashMap<>();
   private final Map<String, GlobalServicePlanner> imported = new HashMap<>();
   private final Map<String, ClusterSetServicePlanner> inClusterSet = new HashMap<>();
   private @Nullable ServiceFrontendPlanner frontendTable;
 
-  DnsServiceLookup(ServiceDnsSnapshot facts) {
+  /** Creates a lookup for the pods of a node, or of this node if {@code client} is null. */
+  DnsServiceLookup(ServiceDnsSnapshot facts, @Nullable NodeGrant client) {
     this.facts = facts;
+    this.client = client;
   }
 
   /** A Service whose endpoints are computed on first use. */
@@ -226,7 +230,7 @@ final class DnsServiceLookup {
   }
 
   private @Nullable ServiceFrontendPlanner frontendTable() {
-    frontendTable = frontendTable == null ? facts.frontendTable() : frontendTable;
+    frontendTable = frontendTable == null ? facts.frontendTable(client) : frontendTable;
     return frontendTable;
   }
 }

@@ -6,10 +6,13 @@ import io.selvedge.dns.message.DnsQuestion;
 import io.selvedge.dns.message.DnsResponseSections;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.message.Rcode;
+import io.selvedge.model.IpAddress;
+import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.plan.service.ServiceDnsSnapshot;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +29,34 @@ public final class LocalDnsZones {
   private final ClusterDomainDnsZone cluster;
   private final GlobalDnsZone global;
   private final DnsServiceLookup directory;
+  private final ServiceDnsSnapshot facts;
+
+  /** The zones of the last other node that needed its own, by its fabric address. */
+  private Map<IpAddress, LocalDnsZones> lastClient = Map.of();
 
   public LocalDnsZones(DnsZoneSettings settings, ServiceDnsSnapshot facts) {
-    this.directory = new DnsServiceLookup(facts);
+    this(settings, facts, null);
+  }
+
+  private LocalDnsZones(
+      DnsZoneSettings settings, ServiceDnsSnapshot facts, @Nullable NodeGrant client) {
+    this.facts = facts;
+    this.directory = new DnsServiceLookup(facts, client);
     this.settings = settings;
     this.cluster = new ClusterDomainDnsZone(settings, directory);
     this.global = new GlobalDnsZone(directory);
+  }
+
+  /**
+   * Returns the zones as seen from the site of another node, which uses this node as its fallback
+   * server. Returns null if the address is not the fabric address of a node.
+   */
+  public @Nullable LocalDnsZones forNodeAt(IpAddress address) {
+    var node = facts.view().nodeGrant(facts.view().nodeAt(address));
+    if (node != null && !lastClient.containsKey(address)) {
+      lastClient = Map.of(address, new LocalDnsZones(settings, facts, node));
+    }
+    return lastClient.get(address);
   }
 
   /**

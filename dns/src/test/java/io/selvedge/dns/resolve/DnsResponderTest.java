@@ -11,6 +11,7 @@ import io.selvedge.model.DerivedServiceNames;
 import io.selvedge.model.IpAddress;
 import io.selvedge.plan.service.ClusterSetFixture;
 import io.selvedge.plan.service.FlapDampedLinkState;
+import io.selvedge.replication.gossip.TestRecords;
 import io.selvedge.testkit.TestRunSettings;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -66,6 +67,30 @@ class DnsResponderTest {
           .isEqualTo("NXDOMAIN");
     }
     assertThat(io.pending).isEmpty();
+  }
+
+  @Test
+  void answersEachFallbackClientWithTheDevicesOfItsSite() {
+    io.addService(
+        DnsFixtures.service(
+            "till",
+            List.of(),
+            DnsFixtures.device(2, "192.168.1.50"),
+            DnsFixtures.device(16, "192.168.1.60")));
+    IntFunction<String> askFrom =
+        node ->
+            io.ask(
+                    new DnsReplyChannel.Client(TestRecords.address(node), true),
+                    false,
+                    DnsJava.query(TILL, DnsType.A).toWire())
+                .summary();
+
+    assertThat(IntStream.of(17, 3, 0, 17).mapToObj(askFrom))
+        .containsExactly(
+            "NOERROR, 30 192.168.1.60",
+            "NOERROR, 30 192.168.1.50",
+            "NXDOMAIN",
+            "NOERROR, 30 192.168.1.60");
   }
 
   @Test

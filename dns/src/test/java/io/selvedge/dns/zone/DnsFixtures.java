@@ -8,7 +8,10 @@ import io.selvedge.dns.message.DomainName;
 import io.selvedge.model.IpAddress;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.model.ServiceSpec.Pod;
+import io.selvedge.replication.gossip.TestRecords;
+import java.util.Collections;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
@@ -30,6 +33,26 @@ public final class DnsFixtures {
 
   public static ServiceSpec alias(String name, String target) {
     return service(name, List.of(), target, false, List.of());
+  }
+
+  /** Returns a device with the hostname {@code plc} on the LAN of a node. */
+  public static Pod device(int node, String address) {
+    return new Pod(
+        TestRecords.node(node),
+        "",
+        IpAddress.parse(address),
+        hostname("plc").withFlag(ServiceSpec.EndpointFlag.LAN_DEVICE));
+  }
+
+  static ServiceSpec.PodAttributes hostname(String name) {
+    return new ServiceSpec.PodAttributes(
+        ServiceSpec.EndpointCondition.READY,
+        "",
+        name,
+        List.of(),
+        List.of(),
+        new TreeMap<>(),
+        Collections.emptySortedSet());
   }
 
   /** Returns a headless service with {@code size} endpoints outside the fabric. */

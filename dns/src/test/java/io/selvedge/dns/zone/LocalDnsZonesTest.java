@@ -2,6 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.zone;
 
+import static io.selvedge.dns.zone.DnsFixtures.hostname;
 import static io.selvedge.plan.service.ServiceFixture.pod;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,10 +16,8 @@ import io.selvedge.model.LocalServicePods.ReportedState;
 import io.selvedge.model.ServiceSpec;
 import io.selvedge.plan.service.FlapDampedLinkState;
 import io.selvedge.plan.service.ServiceFixture;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -166,15 +165,56 @@ class LocalDnsZonesTest {
         .containsExactly(IpAddress.parse(address).toString());
   }
 
-  private static ServiceSpec.PodAttributes hostname(String name) {
-    return new ServiceSpec.PodAttributes(
-        ServiceSpec.EndpointCondition.READY,
-        "",
-        name,
-        List.of(),
-        List.of(),
-        new TreeMap<>(),
-        Collections.emptySortedSet());
+  @ParameterizedTest
+  @CsvSource({"192.168.1.50, A", "fd00:1::50, AAAA"})
+  void publishesDeviceOnlyInItsSite(String address, String family) {
+    int type = family.equals("A") ? DnsType.A : DnsType.AAAA;
+    var names =
+        List.of(
+            TILL,
+            "plc." + TILL,
+            "alias.shop.svc.cluster.local",
+            GLOBAL,
+            "plc.beijing." + GLOBAL,
+            "till.shop.beijing.global");
+    plant.putService(DnsFixtures.alias("alias", TILL));
+    plant.putService(DnsFixtures.service("till", List.of(), DnsFixtures.device(2, address)));
+    for (var name : names) {
+      assertThat(values(name, type)).as(name).endsWith(IpAddress.parse(address).toString());
+    }
+    assertThat(values("_web._tcp." + TILL, DnsType.SRV)).hasSize(1);
+
+    plant.putService(DnsFixtures.service("till", List.of(), DnsFixtures.device(16, address)));
+    for (var name : names) {
+      assertThat(ask(name, type).sections().rcode()).as(name).isEqualTo(Rcode.NXDOMAIN);
+    }
+    assertThat(values("_web._tcp." + TILL, DnsType.SRV)).isEmpty();
+  }
+
+  @Test
+  void namesAnAddressOnlyAfterTheDeviceOfItsOwnSite() {
+    plant.putService(DnsFixtures.service("till", List.of(), DnsFixtures.device(2, "192.168.1.50")));
+    plant.putService(DnsFixtures.service("far", List.of(), DnsFixtures.device(16, "192.168.1.50")));
+
+    assertThat(values("50.1.168.192.in-addr.arpa", DnsType.PTR))
+        .containsExactly("plc." + TILL + ".");
+  }
+
+  @Test
+  void publishesHostOfAnotherSiteAtItsGatewayAddress() {
+    var address = IpAddress.parse("192.168.1.10");
+    var host = new ServiceSpec.Pod(pod(2).node(), "a", address, ServiceSpec.PodAttributes.DEFAULT);
+    plant.putService(DnsFixtures.service("till", List.of(), host));
+    assertThat(values("192-168-1-10." + TILL, DnsType.A)).containsExactly("192.168.1.10");
+
+    plant.putService(DnsFixtures.service("till", List.of(), host.withNode(pod(16).node())));
+    for (var name : List.of(TILL, GLOBAL, "10-244-16-1." + TILL)) {
+      assertThat(values(name, DnsType.A)).containsExactly("10.244.16.1");
+    }
+    assertThat(values("192-168-1-10." + TILL, DnsType.A)).isEmpty();
+    assertThat(ask(TILL, DnsType.SRV).sections().additional())
+        .map(ResourceRecord::value)
+        .containsExactly("10.244.16.1");
   }
 
   private DnsZoneAnswer ask(String name, int type) {

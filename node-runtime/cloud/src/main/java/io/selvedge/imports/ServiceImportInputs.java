@@ -168,7 +168,7 @@ final class ServiceImportInputs {
 
   /** Returns the address at which other clusters reach one of the working endpoints. */
   private @Nullable IpAddress exportedAddress(ServiceEndpointCandidate endpoint) {
-    return frontends == null ? null : frontends.locality().addressForOtherClusters(endpoint);
+    return frontends == null ? null : frontends.locality().addressInTunnels(endpoint);
   }
 
   ImportedGlobalService.Exporter describe(GlobalService.Exporter exporter) {

@@ -210,7 +210,7 @@ final class IncrementalIntentAssembler {
   /** Returns the properties of a Node on which the endpoints on that node depend. */
   private static List<Object> endpointInputs(@Nullable DeclaredManifestObject object) {
     return object instanceof OfNode(var node, _, _, _, _, _, _, _)
-        ? List.of(node.zone(), node.publicAddresses(), node.cloudAccess().addresses())
+        ? List.of(node.roles(), node.zone(), node.publicAddresses(), node.cloudAccess().addresses())
         : List.of();
   }
 

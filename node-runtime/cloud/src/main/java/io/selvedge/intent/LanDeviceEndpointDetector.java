@@ -46,16 +46,17 @@ record LanDeviceEndpointDetector(
 
   /**
    * Returns whether an endpoint is a device. If the Node declares no address, an endpoint that
-   * names a pod is assumed to be in the host network.
+   * names a pod is assumed to be in the host network. A device remains one when its Node is
+   * deleted, because every site would otherwise look for it on its own LAN.
    */
   private boolean isDevice(String nodeName, Pod pod) {
     var address = pod.address();
-    if (address == null || address.isWithin(clusterCidrs)) {
+    if (nodeName.isEmpty() || address == null || address.isWithin(clusterCidrs)) {
       return false;
     }
     var node = nodes.apply(nodeName);
     if (node == null || node.node().publicAddresses().contains(address)) {
-      return false;
+      return node == null;
     }
     var internal = node.node().cloudAccess().addresses();
     return !internal.contains(address) && (pod.name().isEmpty() || !internal.isEmpty());

@@ -7,8 +7,11 @@ import io.selvedge.intent.DeclaredManifestObject.OfFabric;
 import io.selvedge.intent.DeclaredManifestObject.OfNode;
 import io.selvedge.intent.DeclaredManifestObject.OfService;
 import io.selvedge.intent.DeclaredManifestObject.OfServiceExport;
+import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent.ServiceIntent;
 import io.selvedge.model.MemoizingCache;
+import io.selvedge.model.ServiceSpec.EndpointFlag;
+import io.selvedge.model.ServiceSpec.Pod;
 import java.util.ArrayList;
 import java.util.Objects;
 import java.util.Optional;
@@ -60,7 +63,9 @@ record ServiceListAssembler(
           pods.intent(service, inside, exports == null ? null : exports.exportOf(service, inside));
       boolean isHeadless = service.clusterIps().isEmpty();
       if (isHeadless || !inside.isEmpty()) {
-        services.put(service.spec().id(), devices.flag(intent));
+        intent = devices.flag(intent);
+        services.put(service.spec().id(), intent);
+        warnAboutKubeProxy(intent);
       }
     }
     if (!outside.isEmpty()) {
@@ -68,6 +73,49 @@ record ServiceListAssembler(
     }
     memo.retain(services.keySet());
     return services;
+  }
+
+  /**
+   * Reports a Service with an edge's device if the cloud has its own kube-proxy and CoreDNS, which
+   * know no sites. With local traffic policies, kube-proxy in the cloud uses no such endpoint.
+   */
+  private void warnAboutKubeProxy(ServiceIntent service) {
+    var spec = service.spec();
+    boolean isLocal =
+        spec.options().internalLocal()
+            && !spec.clusterIps().isEmpty()
+            && (spec.options().externalLocal()
+                || (!spec.hasExposure()
+                    && spec.ports().stream().allMatch(port -> port.nodePort() == 0)));
+    if (fabric.cni() == Cni.SELVEDGE || isLocal) {
+      return;
+    }
+    service.podsByNode().entrySet().stream()
+        .flatMap(each -> each.getValue().stream().filter(pod -> isAtEdge(each.getKey(), pod)))
+        .findFirst()
+        .ifPresent(device ->
+            report(
+                spec.id(),
+                new ServiceExternalAddressFilter.UnservedAddressOrPort(
+                    "spec",
+                    "the endpoint %s is on a site's LAN, so kube-proxy and CoreDNS in the cloud send its clients outside the tunnels"
+                        .formatted(device.address()),
+                    "use a gateway pod, or a ClusterIP with local traffic policies"
+                        + " (docs/how-to/devices.md)")));
+  }
+
+  /**
+   * Without a {@code nodeName}, only the Fabric's node CIDRs reveal that an address is a site's.
+   */
+  private boolean isAtEdge(String nodeName, Pod pod) {
+    var address = pod.address();
+    if (nodeName.isEmpty()) {
+      return address != null
+          && address.isWithin(fabric.nodeCidrs().edges())
+          && !address.isWithin(fabric.nodeCidrs().cloud());
+    }
+    var node = pod.attributes().has(EndpointFlag.LAN_DEVICE) ? nodes.apply(nodeName) : null;
+    return node != null && node.isEdge();
   }
 
   /** Replaces each service that has too many endpoints with a smaller version. */

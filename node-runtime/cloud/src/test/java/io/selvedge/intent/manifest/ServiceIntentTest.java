@@ -254,6 +254,7 @@ class ServiceIntentTest {
           """
           addresses: [192.168.50.71], nodeName: lan | [LAN_DEVICE]
           addresses: [192.168.50.71], nodeName: lan, targetRef: { kind: Pod, name: a } | a[LAN_DEVICE]
+          addresses: [192.168.50.71], nodeName: deleted | [LAN_DEVICE]
           addresses: [192.168.50.71] | []
           addresses: [192.168.50.11], nodeName: lan, targetRef: { kind: Node, name: lan } | []
           addresses: [10.244.9.7], nodeName: lan, targetRef: { kind: Pod, namespace: shop, name: a } | a[]
@@ -272,6 +273,49 @@ class ServiceIntentTest {
         .map(pod -> pod.name() + pod.attributes().flags())
         .containsExactly(expected);
     assertThat(reloaded(loaded).intent()).isEqualTo(loaded.intent());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          clusterIP: 10.96.0.5 | 192.168.50.71], nodeName: lan | true
+          clusterIP: 10.96.0.5 | 192.168.50.71] | true
+          clusterIP: None, internalTrafficPolicy: Local | 192.168.50.71], nodeName: lan | true
+          clusterIP: 10.96.0.5, internalTrafficPolicy: Local, externalIPs: [192.0.2.1] | 192.168.50.71], nodeName: lan | true
+          clusterIP: 10.96.0.5, internalTrafficPolicy: Local | 192.168.50.71], nodeName: lan | false
+          clusterIP: 10.96.0.5 | 192.168.50.71], nodeName: node0 | false
+          clusterIP: 10.96.0.5 | 10.244.9.7], nodeName: lan | false
+          clusterIP: 10.96.0.5 | 172.16.0.9] | false
+          """)
+  void warnsIfKubeProxyInTheCloudWouldUseADevice(String spec, String endpoint, boolean warns) {
+    var flannel =
+        """
+          cloudCNI: flannel
+          nodeCIDRs: { cloud: [10.99.1.0/24], edges: [192.168.0.0/16] }
+          connectors:\
+        """;
+    var text =
+        String.join(
+            "---\n",
+            SampleManifests.fabricOf(2).replace("  connectors:", flannel),
+            node("True"),
+            SERVICE.replaceFirst(
+                "(?s)spec:.*", "spec: { %s, ports: [{ name: http, port: 80 }] }\n".formatted(spec)),
+            slice("till-1", 8080, "{ addresses: [" + endpoint + " }"));
+
+    var errors =
+        IntentAssembler.assemble(
+                "intent", ManifestReader.read("all.yaml", text), LastGoodManifestObjects.EMPTY)
+            .errors();
+
+    assertThat(errors)
+        .hasSize(warns ? 1 : 0)
+        .allMatch(ManifestError::isWarning)
+        .allSatisfy(each ->
+            assertThat(each.toString())
+                .contains("shop/till", "192.168.50.71", "outside the tunnels", "gateway pod"));
   }
 
   @Test

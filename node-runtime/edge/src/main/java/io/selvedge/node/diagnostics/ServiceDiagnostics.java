@@ -413,7 +413,7 @@ final class ServiceDiagnostics {
       case NOT_ALLOWED ->
           candidate.pod().attributes().has(ServiceSpec.EndpointFlag.LAN_DEVICE)
               ? "a device on its node's LAN (not the Node's InternalIP), which only"
-                  + " that site can reach: run a proxy pod on the node, or remove"
+                  + " that site can reach: use a gateway pod (docs/how-to/devices.md), or remove"
                   + " nodeName if this host has its own route to the address"
               : "its node shares no Community with this node"
                   + (candidate.pod().name().isEmpty()

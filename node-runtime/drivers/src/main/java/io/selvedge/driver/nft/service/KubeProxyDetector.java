@@ -32,7 +32,8 @@ final class KubeProxyDetector {
                 "found kube-proxy rules on this node (%s)".formatted(location),
                 "remove kube-proxy from this node, and run 'kube-proxy --cleanup'")
             .withDetails(
-                "kube-proxy may drop the connections that Selvedge would reject",
+                "kube-proxy may drop the connections that Selvedge would reject, or send those for"
+                    + " a device at another site outside the tunnels",
                 "to keep kube-proxy, set selvedge.node.services.enabled = off");
   }
 
