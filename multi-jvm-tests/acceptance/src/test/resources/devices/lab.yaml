@@ -1,0 +1,19 @@
+apiVersion: selvedge.io/v1alpha1
+kind: Lab
+metadata: { name: devices }
+spec:
+  sites:
+    - { name: cloud, nat: false, subnet: 10.99.1.0/24 }
+    - { name: shop-a, nat: true, subnet: 192.168.1.0/24 }
+    - { name: shop-b, nat: true, subnet: 192.168.1.0/24 }
+  nodes:
+    - { name: cloud1, site: cloud, address: 10.99.1.2 }
+    - { name: edge1, site: shop-a, address: 192.168.1.11 }
+    - { name: edge2, site: shop-a, address: 192.168.1.12 }
+    - { name: edge3, site: shop-b, address: 192.168.1.11 }
+  pods:
+    - { name: scada-cloud, node: cloud1, labels: { app: scada } }
+    - { name: scada-a, node: edge2, labels: { app: scada } }
+    - { name: scada-b, node: edge3, labels: { app: scada } }
+    - { name: broker-a, node: edge2, labels: { app: broker } }
+    - { name: broker-b, node: edge3, labels: { app: broker } }
