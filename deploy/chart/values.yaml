@@ -120,7 +120,7 @@ image:
   pullSecrets: []
 
 agent:
-  # `DaemonSet`, or `Pods` for standalone pods that start without the API server after they have joined.
+  # `DaemonSet`, or `Pods` for standalone pods, which an edge framework can start after an offline reboot.
   placement: DaemonSet
   # Arguments for all edges. To set one for a single node, annotate the Node, as in
   # `argument.fabedge.io/log-level=4`. A `LOG_LEVEL` of 4 or higher enables debug logging. The other

@@ -293,6 +293,11 @@ public final class InstallCommand extends CliCommand {
     plan.values().rows().forEach(table::row);
     session.print(table.toString().stripTrailing());
     plan.notes().forEach(note -> session.print("note: " + note));
+    if (!HelmValueDetector.isSingleNodeMember(facts, plan.values())) {
+      session.print(
+          "note: %s (docs/how-to/frameworks.md#prepare-workloads-for-an-outage)"
+              .formatted(plan.offlineReboot(facts)));
+    }
   }
 
   private static void printManualSteps(

@@ -37,6 +37,23 @@ record InstallPlan(
     return HelmValueDetector.authorityNodes(values);
   }
 
+  /** Describes what starts on an edge that boots without a connection to the API server. */
+  String offlineReboot(KubernetesClusterFacts facts) {
+    if (framework.equals("none") || framework.equals("k3s")) {
+      return "an edge that reboots offline starts no pods, including Selvedge's, until it reaches"
+          + " the API server; to change that, run KubeEdge, OpenYurt or SuperEdge";
+    }
+    if (!values.text("agent.placement").equals("Pods")) {
+      return "Selvedge may not start on an edge that reboots offline: pass --set"
+          + " agent.placement=Pods";
+    }
+    return facts.daemonSets(".*multus.*").isEmpty()
+        ? "an edge with %s starts Selvedge and the prepared workloads after an offline reboot; an edge with a plain kubelet starts no pods"
+            .formatted(framework)
+        : "an edge that reboots offline starts only host-network pods, because Multus needs the API"
+            + " server";
+  }
+
   /** Returns one {@code kubectl label} command for each label to add. */
   List<String> labelCommands() {
     var nodes = new TreeMap<String, List<String>>();

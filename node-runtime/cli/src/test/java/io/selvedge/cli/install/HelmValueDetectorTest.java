@@ -277,6 +277,19 @@ class HelmValueDetectorTest {
   }
 
   @Test
+  void reportsWhatStartsAfterAnOfflineReboot() {
+    for (var plain : List.of(InstallFixture.typical(), InstallFixture.singleNodeK3s())) {
+      assertThat(plain.plan("").offlineReboot(plain.facts())).contains("starts no pods, including");
+    }
+    var yurt = InstallFixture.typical().node("edge2", "{ openyurt.io/is-edge-worker: 'true' }", "");
+    assertThat(yurt.plan("").offlineReboot(yurt.facts())).contains("openyurt starts Selvedge");
+    assertThat(yurt.plan("agent: { placement: DaemonSet }").offlineReboot(yurt.facts()))
+        .contains("agent.placement=Pods");
+    var multus = yurt.daemonSet("kube-multus-ds", "{}");
+    assertThat(multus.plan("").offlineReboot(multus.facts())).contains("only host-network pods");
+  }
+
+  @Test
   void appliesThePresetOfTheFramework() {
     var plan =
         InstallFixture.typical()
