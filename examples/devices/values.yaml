@@ -1,5 +1,6 @@
 # Selvedge's edge image, which every edge already has. Any image with sh, sleep and nft works.
 image: ""
+imagePullSecrets: []
 
 # Each device becomes a Service with the device's name.
 devices: []

@@ -21,6 +21,7 @@ spec:
       nodeSelector: { selvedge.io/site: {{ quote .site }} }
       tolerations: [{ key: node-role.kubernetes.io/edge, operator: Exists }]
       automountServiceAccountToken: false
+      imagePullSecrets: {{ toJson $.Values.imagePullSecrets }}
       terminationGracePeriodSeconds: 1
       initContainers:
       # Changes only the pod's network namespace. Enabling forwarding needs a privileged container.
