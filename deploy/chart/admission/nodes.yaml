@@ -107,3 +107,42 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata: { name: selvedge-pod-labels }
 spec: { policyName: selvedge-pod-labels, validationActions: [Deny] }
+---
+# RBAC cannot limit a patch to some fields or Nodes. This policy lets the cloud node set the
+# InternalIPs of an edge and remove the taint with which its kubelet waits for them. The status
+# subresource also accepts metadata, so the labels that mark an edge are protected there too.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: { name: selvedge-node-writes }
+spec:
+  matchConstraints:
+    resourceRules:
+    - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [nodes, nodes/status] }
+  matchConditions:
+  - { name: cloud, expression: "request.userInfo.username == 'system:serviceaccount:selvedge:cloud'" }
+  variables:
+  - { name: edge, expression: "'node-role.kubernetes.io/edge' in oldObject.metadata.?labels.orValue({})" }
+  - { name: isStatus, expression: "request.?subResource.orValue('') == 'status'" }
+  - { name: specs, expression: "[dyn(object.spec), dyn(oldObject.spec)]" }
+  - { name: now, expression: "object.status.?addresses.orValue([])" }
+  - { name: before, expression: "oldObject.status.?addresses.orValue([])" }
+  validations:
+  - expression: >-
+      (['labels', 'ownerReferences', 'finalizers'] + (variables.isStatus ? [] : ['annotations'])).all(field,
+      dyn(object.metadata)[?field] == dyn(oldObject.metadata)[?field])
+    message: Selvedge must not change this metadata of a Node
+  - expression: >-
+      variables.isStatus || (variables.edge
+      && variables.specs.all(spec, spec.all(field, field == 'taints' || variables.specs[0][?field] == variables.specs[1][?field]))
+      && object.spec.?taints.orValue([])
+      == oldObject.spec.?taints.orValue([]).filter(taint, taint.key != 'node.cloudprovider.kubernetes.io/uninitialized'))
+    message: Selvedge may only remove the taint node.cloudprovider.kubernetes.io/uninitialized from an edge
+  - expression: >-
+      variables.now == variables.before || (variables.edge
+      && variables.now.filter(each, each.type != 'InternalIP') == variables.before.filter(each, each.type != 'InternalIP'))
+    message: Selvedge may change no addresses other than the InternalIPs of an edge
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: { name: selvedge-node-writes }
+spec: { policyName: selvedge-node-writes, validationActions: [Deny] }

@@ -463,8 +463,9 @@ public final class LocalPodReporter {
       return new Entry(service.spec().id(), pod, address, ReportedState.RUNNING, seconds, false);
     }
 
+    /** Returns whether a pod can have the address. A gateway address belongs to the host. */
     private boolean isOwn(IpAddress address) {
-      return address.isWithin(pods);
+      return address.isWithin(pods) && pods.stream().map(Cidr::gateway).noneMatch(address::equals);
     }
 
     private boolean isHostNetwork(ServiceSpec.Pod pod) {

@@ -183,6 +183,18 @@ class LocalPodReporterTest {
   }
 
   @Test
+  void doesNotReportHostNetworkPodAtGatewayAddressAsGone() {
+    fixture.putService(
+        till(
+            new ServiceSpec.Pod(
+                UNKNOWN.node(), "till-1", PODS.getFirst().gateway(), UNKNOWN.attributes())));
+    running = List.of();
+    assertThat(after(0)).isEmpty();
+    running = List.of(new RunningPod("shop", "till-1", List.of(), Map.of(), Readiness.UNREADY));
+    assertThat(after(0)).isEqualTo("till-1 1 UNREADY");
+  }
+
+  @Test
   void doesNotClaimPodThatWasUnreadyBeforeDisconnect() {
     fixture.putService(till(UNREADY));
     disconnected = true;

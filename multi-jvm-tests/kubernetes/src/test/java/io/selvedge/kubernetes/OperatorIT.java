@@ -50,6 +50,7 @@ class OperatorIT {
   @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String CLOUD_TAINT = "node.cloudprovider.kubernetes.io/uninitialized";
 
   private final ControlPlane kubernetes = KUBERNETES.get();
   private final KubernetesClient admin =
@@ -107,6 +108,9 @@ class OperatorIT {
       checkArgumentChangeRestartsOnlyItsNode();
       checkNodeSettingsReachOnlySelectedNodesAndOnlyIfValid();
       checkSwitchBetweenDaemonSetAndBarePods();
+      checkEdgeWithSystemdGetsNoPod();
+      checkTaintedEdgeGetsItsGatewayAddress();
+      checkPolicyLimitsWritesToNodes();
       checkLoopFixesDriftAndThenIdles();
       checkCleanupRemovesOnlyOwnFields();
       checkMirrorPodsAreRejectedAndIgnored();
@@ -164,6 +168,8 @@ class OperatorIT {
       assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
     }
     assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
+    assertThat(get("node/edge2", "{..addresses[*].address}")).isEqualTo("till");
+    assertThat(get("node/edge1", "{..addresses[*].address}")).isEqualTo("192.168.1.10 till");
     assertThat(get("node/worker9", "{.status.conditions[*].type}")).isEqualTo("Ready");
   }
 
@@ -289,6 +295,75 @@ class OperatorIT {
     assertThat(get("configmap/operator", "{.data.notes}")).doesNotContain("KubeEdge");
     patchWorkloads("edges: DaemonSet");
     settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
+  }
+
+  private void checkEdgeWithSystemdGetsNoPod() throws IOException {
+    for (var placement : List.of("Pods", "DaemonSet")) {
+      patchWorkloads("edges: " + placement);
+      var owner = placement.equals("Pods") ? "Fabric" : placement;
+      settle(() -> owners().endsWith("edge1=[%1$s], edge2=[%1$s], edge3=[%1$s]}".formatted(owner)));
+      kubernetes.kubectl("label", "node/edge3", "selvedge.io/agent=systemd");
+      settle(() ->
+          !owners().contains("edge3")
+              && get("configmap/operator", "{.data.state}").startsWith("4 of 4 nodes updated"));
+      kubernetes.kubectl("label", "node/edge3", "selvedge.io/agent-");
+      settle(() -> owners().contains("edge3"));
+    }
+  }
+
+  private void checkTaintedEdgeGetsItsGatewayAddress() throws IOException {
+    for (var node : List.of("cloud2", "edge1", "edge2")) {
+      kubernetes.kubectl(
+          "patch",
+          "node/" + node,
+          "--subresource=status",
+          "--type=merge",
+          "-p",
+          "status: { addresses: [{ type: InternalIP, address: 192.168.1.10 }, { type: Hostname,"
+              + " address: till }] }");
+    }
+    kubernetes.kubectl(
+        "taint", "node", "cloud2", "edge2", CLOUD_TAINT + "=true:NoSchedule", "own=:NoSchedule");
+    settle(() -> !get("node/edge2", "{.spec.taints}").contains(CLOUD_TAINT));
+    assertThat(get("node/edge2", "{.spec.taints[*].key}")).contains("own");
+    assertThat(get("node/edge2", "{..addresses[*].address}")).isEqualTo("10.245.2.1 till");
+    assertThat(get("node/edge1", "{..addresses[*].address}")).isEqualTo("192.168.1.10 till");
+    assertThat(get("node/cloud2", "{..addresses[*].address} {.spec.taints}"))
+        .contains("192.168.1.10", CLOUD_TAINT);
+  }
+
+  private void checkPolicyLimitsWritesToNodes() {
+    var address =
+        "status: { addresses: [{ type: InternalIP, address: 10.0.0.9 }, { type: Hostname, address:"
+            + " %s }] }";
+    var label = "metadata: { labels: { node-role.kubernetes.io/edge: '' } }";
+    assertRejected("cloud2", "status", address.formatted("till"), "InternalIPs of an edge");
+    assertRejected("edge2", "status", address.formatted("other"), "InternalIPs of an edge");
+    assertRejected("cloud2", "status", label, "metadata");
+    assertRejected("edge2", "", "metadata: { labels: { a: b } }", "metadata");
+    assertRejected("edge2", "", "metadata: { annotations: { a: b } }", "metadata");
+    assertRejected("edge2", "", "spec: { taints: null }", "only remove the taint");
+    assertRejected("edge2", "", "spec: { unschedulable: true }", "only remove the taint");
+    assertRejected("edge2", "", "spec: { providerID: other }", "only remove the taint");
+    var taints = admin.nodes().withName("cloud2").get().getSpec().getTaints();
+    var all = "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
+    assertRejected("edge2", "", all, "only remove the taint");
+    taints.removeIf(taint -> taint.getKey().equals(CLOUD_TAINT));
+    var others =
+        "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
+    assertRejected("cloud2", "", others, "only remove the taint");
+  }
+
+  private void assertRejected(String node, String subresource, String patch, String reason) {
+    assertThatThrownBy(() ->
+            kubernetes.kubectl(
+                "patch",
+                "node/" + node,
+                "--subresource=" + subresource,
+                "--type=merge",
+                "--patch=" + patch,
+                "--as=system:serviceaccount:selvedge:cloud"))
+        .hasMessageContainingAll("selvedge-node-writes", reason);
   }
 
   private void checkLoopRecordsRollout() throws IOException {

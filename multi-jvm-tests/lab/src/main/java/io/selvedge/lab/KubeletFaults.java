@@ -4,7 +4,10 @@ package io.selvedge.lab;
 
 import io.selvedge.cli.support.ExitCode;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Makes the kubelet of a lab host fail in the ways that KubeEdge's EdgeCore does, or together with
@@ -12,6 +15,7 @@ import java.util.List;
  */
 public final class KubeletFaults {
   private static final String TABLE = "inet lab-kubelet";
+  private static final Duration RESTART_TIMEOUT = Duration.ofMinutes(1);
 
   /**
    * A script that empties the pods' volumes and replaces their directories. Running containers keep
@@ -85,6 +89,16 @@ public final class KubeletFaults {
     new LabKubelets(paths, lab).boot(node);
   }
 
+  /** Restarts a real kubelet with flags that replace {@code --node-ip}, also after a reboot. */
+  public void restartWith(String flags) throws IOException {
+    var previous = pid();
+    Files.writeString(paths.log(node).resolveSibling("kubelet-flags"), flags);
+    ProcessRunner.runOrThrow("kill", previous);
+    if (!Await.until(RESTART_TIMEOUT, () -> pids().anyMatch(pid -> !pid.equals(previous)))) {
+      throw new LabException("the kubelet of %s did not restart with %s".formatted(node, flags));
+    }
+  }
+
   /** Runs a Bash script on the host of a real kubelet, and returns its output. */
   public String runOnHost(String script) {
     return ProcessRunner.runOrThrow(
@@ -94,6 +108,16 @@ public final class KubeletFaults {
 
   /** Returns the process id of the host's real kubelet. */
   public String pid() {
+    return pids()
+        .findFirst()
+        .orElseThrow(() ->
+            new LabException(
+                ExitCode.USAGE,
+                ("no real kubelet runs on %s; create the lab with 'selvedge lab up" + " --kubelet'")
+                    .formatted(node)));
+  }
+
+  private Stream<String> pids() {
     return ProcessRunner.runOrThrow(
             List.of(
                 "sh",
@@ -102,12 +126,6 @@ public final class KubeletFaults {
                     + " $pid; done",
                 paths.netns(node).name()),
             "")
-        .lines()
-        .findFirst()
-        .orElseThrow(() ->
-            new LabException(
-                ExitCode.USAGE,
-                ("no real kubelet runs on %s; create the lab with 'selvedge lab up" + " --kubelet'")
-                    .formatted(node)));
+        .lines();
   }
 }

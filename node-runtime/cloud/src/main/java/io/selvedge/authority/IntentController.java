@@ -16,6 +16,7 @@ import io.selvedge.intent.ManifestError;
 import io.selvedge.intent.ManifestErrorSummary;
 import io.selvedge.intent.directory.DirectoryWatcher;
 import io.selvedge.intent.kubernetes.KubernetesObjectListener;
+import io.selvedge.kube.model.AgentPodKind;
 import io.selvedge.kube.status.KubeStatusWriter;
 import io.selvedge.kube.status.MemberClusterConditions;
 import io.selvedge.model.Intent;
@@ -99,6 +100,7 @@ final class IntentController implements AutoCloseable {
 
   private volatile NodeKeyRegistrationStore.@Nullable Snapshot keys;
   private volatile Map<String, Problem> nodeProblems = Map.of();
+  private SortedSet<Problem> addressWarnings = new TreeSet<>();
   private SortedSet<Problem> unfulfilled = new TreeSet<>();
   private List<ManifestError> clusterSetErrors = List.of();
   private NavigableSet<Problem> clusterSetProblems = new TreeSet<>();
@@ -274,7 +276,7 @@ final class IntentController implements AutoCloseable {
               .formatted(node));
     }
     var problem = nodeProblems.get(node);
-    if (problem == null && objects.deploysAgents() && loader.declaresNode(node)) {
+    if (problem == null && getsAgentPod(node) && loader.declaresNode(node)) {
       problem = awaitingAgent(node);
     }
     if (problem != null) {
@@ -395,7 +397,7 @@ final class IntentController implements AutoCloseable {
     }
     problems.addAll(registered.problems());
     // Report the progress before contacting the entities, because they may be slow to respond.
-    reportProgress(problems, unfulfilled, clusterSetProblems);
+    reportProgress(problems, unfulfilled, clusterSetProblems, addressWarnings);
     lossCheck.run();
     var adjusted = services.adjust(desired, loader.unknownNodes());
     var allowed = registered.withoutRevoked(adjusted);
@@ -451,7 +453,8 @@ final class IntentController implements AutoCloseable {
     }
     addNodeProblems();
     problems.addAll(services.problems());
-    reportProgress(problems, unfulfilled, clusterSetProblems);
+    addressWarnings = new TreeSet<>(objects.warnings(desired));
+    reportProgress(problems, unfulfilled, clusterSetProblems, addressWarnings);
   }
 
   /**
@@ -508,15 +511,20 @@ final class IntentController implements AutoCloseable {
     var subjects = nodeProblems.values().stream().map(Problem::subject).collect(Collectors.toSet());
     unfulfilled.removeIf(
         each -> each.code().equals(NodeEntity.NOT_JOINED) && subjects.contains(each.subject()));
-    if (objects.deploysAgents()) {
-      for (var each : List.copyOf(unfulfilled)) {
-        if (each.code().equals(NodeEntity.NOT_JOINED)) {
-          unfulfilled.remove(each);
-          unfulfilled.add(awaitingAgent(each.subject().replace("nodes/", "")));
-        }
+    for (var each : List.copyOf(unfulfilled)) {
+      var node = each.subject().replace("nodes/", "");
+      if (each.code().equals(NodeEntity.NOT_JOINED) && getsAgentPod(node)) {
+        unfulfilled.remove(each);
+        unfulfilled.add(awaitingAgent(node));
       }
     }
     unfulfilled.addAll(nodeProblems.values());
+  }
+
+  private boolean getsAgentPod(String node) {
+    var desired = intent();
+    return objects.deploysAgents()
+        && (desired == null || !AgentPodKind.usesSystemd(desired.labels(node)));
   }
 
   /** Returns whether Kubernetes reaches each node, by name, or nothing without Kubernetes. */
@@ -577,6 +585,7 @@ final class IntentController implements AutoCloseable {
       lastProgress.problems().forEach(now::remove);
       // Every new node passes through this state.
       now.removeIf(each -> each.code().equals(NodeEntity.NOT_JOINED));
+      now.removeAll(addressWarnings); // They would be repeated for every new edge.
       now.forEach(each -> LOG.warn("{}", each));
       lastProgress = progress;
       listener.accept(progress);

@@ -6,6 +6,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.selvedge.model.Cidr;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 
 /** Creates Kubernetes objects as JSON, and reads their common fields. A missing text is empty. */
@@ -78,6 +81,24 @@ public final class KubeObjects {
             + ","
             + annotation(fabric, "selvedge.io/more-authority-nodes");
     return List.of(all.split(",", 0));
+  }
+
+  /** Parses CIDRs and omits invalid entries, which the chart or the API server reports. */
+  public static List<Cidr> cidrs(Collection<String> texts) {
+    var cidrs = new ArrayList<Cidr>();
+    for (var text : texts) {
+      try {
+        cidrs.add(Cidr.parse(text));
+      } catch (IllegalArgumentException _) {
+        // An invalid entry overlaps nothing.
+      }
+    }
+    return cidrs;
+  }
+
+  public static boolean isControlPlane(JsonNode node) {
+    return labels(node).has("node-role.kubernetes.io/control-plane")
+        || labels(node).has("node-role.kubernetes.io/master");
   }
 
   /** Returns the items of an array of strings. */

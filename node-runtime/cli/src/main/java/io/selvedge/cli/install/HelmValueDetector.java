@@ -42,7 +42,7 @@ final class HelmValueDetector {
       "cilium|anetd|weave-net|kindnet|aws-node|azure-cns|antrea-agent|kube-router|kube-ovn-cni|ovnkube-node|terway.*";
   static final String MORE_AUTHORITIES = "cluster.moreAuthorityNodes";
   private static final List<Cidr> PRIVATE_RANGES =
-      KubernetesClusterFacts.cidrs(
+      KubeObjects.cidrs(
           List.of(
               "10.0.0.0/8",
               "172.16.0.0/12",
@@ -321,11 +321,11 @@ final class HelmValueDetector {
 
   /** Selects a pool for each address family of the pods that overlaps no known range. */
   private void proposeEdgePools(List<String> pools) {
-    var pods = KubernetesClusterFacts.cidrs(values.list(POD_CIDRS));
+    var pods = KubeObjects.cidrs(values.list(POD_CIDRS));
     var used = new ArrayList<>(pods);
-    used.addAll(KubernetesClusterFacts.cidrs(pools));
-    used.addAll(KubernetesClusterFacts.cidrs(values.list(SERVICE_CIDRS)));
-    used.addAll(KubernetesClusterFacts.cidrs(List.of(values.text("cluster.fabricCIDR"))));
+    used.addAll(KubeObjects.cidrs(pools));
+    used.addAll(KubeObjects.cidrs(values.list(SERVICE_CIDRS)));
+    used.addAll(KubeObjects.cidrs(List.of(values.text("cluster.fabricCIDR"))));
     facts.nodes().forEach(node -> used.addAll(KubernetesClusterFacts.hostCidrs(node)));
     for (var family : List.of("", "6")) {
       if (pods.stream().anyMatch(cidr -> cidr.isV6() != family.isEmpty())) {
@@ -394,7 +394,7 @@ final class HelmValueDetector {
    * its own kubelet writes them.
    */
   private boolean isKnownCloudNode(JsonNode node) {
-    return KubernetesClusterFacts.isControlPlane(node)
+    return KubeObjects.isControlPlane(node)
         || hasCloudRole(node)
         || (!edges.isEmpty() && facts.nodes().size() - edges.size() == 1);
   }
@@ -511,10 +511,7 @@ final class HelmValueDetector {
         detectOnly(path, candidates, this::isKnownCloudNode, "the only other cloud node");
       }
       detectOnly(
-          path,
-          candidates,
-          KubernetesClusterFacts::isControlPlane,
-          "the only other control plane node");
+          path, candidates, KubeObjects::isControlPlane, "the only other control plane node");
       require(path, "the authority's node, a cloud node that is not a connector", option);
     }
     for (var name : authorityNodes(values)) {
@@ -547,7 +544,7 @@ final class HelmValueDetector {
       var port = facts.k3sFlag("https-listen-port");
       boolean isServer =
           authorityNodes(values).stream()
-              .allMatch(node -> KubernetesClusterFacts.isControlPlane(facts.named("Node", node)));
+              .allMatch(node -> KubeObjects.isControlPlane(facts.named("Node", node)));
       values.detect(
           path,
           "127.0.0.1:" + (!isServer ? "6444" : port.isEmpty() ? "6443" : port),
@@ -590,7 +587,7 @@ final class HelmValueDetector {
     var names = others.stream().map(KubeObjects::name).toList();
     var workers =
         others.stream()
-            .filter(node -> !KubernetesClusterFacts.isControlPlane(node))
+            .filter(node -> !KubeObjects.isControlPlane(node))
             .map(KubeObjects::name)
             .toList();
     if (others.isEmpty() || !values.has(CNI)) {

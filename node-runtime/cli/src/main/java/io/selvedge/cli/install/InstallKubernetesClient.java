@@ -99,6 +99,7 @@ record InstallKubernetesClient(KubeApiClient client) {
             "/api/v1/namespaces/kube-system/services/kube-dns",
             "/api/v1/namespaces/kube-public/configmaps/cluster-info",
             "/api",
+            "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes",
             FabricKeyDirectory.RECORD_PATH)) {
       if (get(path) instanceof ObjectNode object) {
         objects.add(object);

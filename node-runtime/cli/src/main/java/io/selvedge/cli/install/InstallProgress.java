@@ -7,6 +7,7 @@ import io.selvedge.intent.IntentAssembler;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.model.AgentPod;
+import io.selvedge.kube.model.AgentPodKind;
 import io.selvedge.kube.model.AgentRollingUpdate.RolloutPhase;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -40,7 +41,8 @@ record InstallProgress(
     int healthy = 0;
     for (var node : facts.nodes()) {
       var name = KubeObjects.name(node);
-      if (!hasRole(node)) {
+      if (!hasRole(node)
+          || KubeObjects.label(node, AgentPodKind.LABEL).equals(AgentPodKind.SYSTEMD)) {
         continue;
       }
       if (PreflightChecks.isOffline(node)) {

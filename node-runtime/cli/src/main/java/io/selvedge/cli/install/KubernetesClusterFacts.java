@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
+import io.selvedge.kube.model.KubeletAddress;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.TextFormatting;
 import java.util.ArrayList;
@@ -107,7 +108,7 @@ final class KubernetesClusterFacts {
     for (var pod : all("Pod")) {
       if (KubeObjects.label(pod, "component").equals(component)
           && KubeObjects.namespace(pod).equals("kube-system")
-          && isControlPlane(named("Node", pod.at("/spec/nodeName").asText()))) {
+          && KubeObjects.isControlPlane(named("Node", pod.at("/spec/nodeName").asText()))) {
         words.addAll(KubeObjects.texts(pod.at("/spec/containers/0/command")));
         words.addAll(KubeObjects.texts(pod.at("/spec/containers/0/args")));
       }
@@ -126,7 +127,7 @@ final class KubernetesClusterFacts {
    */
   List<String> k3sFlagValues(String flag) {
     return nodes().stream()
-        .filter(KubernetesClusterFacts::isControlPlane)
+        .filter(KubeObjects::isControlPlane)
         .map(node -> ChartValues.parseLeniently(KubeObjects.annotation(node, "k3s.io/node-args")))
         .map(words -> flagValues(KubeObjects.texts(words), flag))
         .filter(values -> !values.isEmpty())
@@ -158,11 +159,6 @@ final class KubernetesClusterFacts {
     return values.isEmpty() ? "" : values.getLast();
   }
 
-  static boolean isControlPlane(JsonNode node) {
-    return KubeObjects.labels(node).has("node-role.kubernetes.io/control-plane")
-        || KubeObjects.labels(node).has("node-role.kubernetes.io/master");
-  }
-
   /** Returns a Node's addresses of a type, such as {@code InternalIP}. */
   static List<String> addresses(JsonNode node, String type) {
     return node.at("/status/addresses")
@@ -191,25 +187,12 @@ final class KubernetesClusterFacts {
         .toList();
   }
 
-  /** Parses CIDRs and omits invalid entries, which the chart or the API server reports. */
-  static List<Cidr> cidrs(Collection<String> texts) {
-    var cidrs = new ArrayList<Cidr>();
-    for (var text : texts) {
-      try {
-        cidrs.add(Cidr.parse(text));
-      } catch (IllegalArgumentException _) {
-        // An invalid entry overlaps nothing.
-      }
-    }
-    return cidrs;
-  }
-
-  /** Returns the InternalIPs of a Node as single-address CIDRs. */
+  /** Returns the InternalIPs of a Node as single-address CIDRs, unless they are its gateways. */
   static List<Cidr> hostCidrs(JsonNode node) {
-    return cidrs(
-        addresses(node, "InternalIP").stream()
-            .map(address -> address + (address.contains(":") ? "/128" : "/32"))
-            .toList());
+    var kubelet = KubeletAddress.of(node);
+    return kubelet.isTunneled()
+        ? List.of()
+        : kubelet.internal().stream().map(each -> new Cidr(each, each.bits())).toList();
   }
 
   /** Joins names for a message, and abbreviates a long list. */

@@ -6,8 +6,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
+import io.selvedge.kube.model.KubeletAddress;
 import io.selvedge.model.Cidr;
 import io.selvedge.model.ImmutableCopies;
+import io.selvedge.model.IpAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +36,7 @@ final class PreflightChecks {
           "kube-proxy",
           "cluster-dns",
           "nodes",
+          KubeletAddress.CHECK,
           "production");
   static final String ENFORCE_LABEL = "pod-security.kubernetes.io/enforce";
 
@@ -76,6 +79,7 @@ final class PreflightChecks {
     checkKubeProxy(willPatch);
     checkClusterDns(probes.clusterDns());
     checkNodes();
+    checkKubeletAddresses();
     if (values.text("profile").equals("production")) {
       checkProduction();
     }
@@ -157,14 +161,14 @@ final class PreflightChecks {
               ? values.list(path)
               : KubernetesClusterFacts.split(values.text(path));
       for (var text : texts) {
-        if (KubernetesClusterFacts.cidrs(List.of(text)).isEmpty()) {
+        if (KubeObjects.cidrs(List.of(text)).isEmpty()) {
           fail(
               "cidrs",
               "%s contains '%s', which is not a CIDR".formatted(path, text),
               "use a form such as 10.244.0.0/16, with no host bits set");
         }
       }
-      var cidrs = KubernetesClusterFacts.cidrs(texts);
+      var cidrs = KubeObjects.cidrs(texts);
       // The pools of the edges may be part of the pod CIDRs.
       boolean isPool = name.startsWith("edge");
       ranges.forEach((other, earlier) -> {
@@ -180,7 +184,7 @@ final class PreflightChecks {
           "the edges' pod CIDR",
           pools,
           "Calico's IPPool " + KubeObjects.name(pool),
-          KubernetesClusterFacts.cidrs(List.of(pool.at("/spec/cidr").asText())));
+          KubeObjects.cidrs(List.of(pool.at("/spec/cidr").asText())));
     }
     ranges.forEach((path, cidrs) -> {
       var inside =
@@ -200,7 +204,7 @@ final class PreflightChecks {
           ImmutableCopies.concat(pools, ranges.getOrDefault("cluster.clusterCIDR", List.of()));
       var outside =
           nodeNames(node ->
-              KubernetesClusterFacts.cidrs(KubeObjects.texts(node.at("/spec/podCIDRs"))).stream()
+              KubeObjects.cidrs(KubeObjects.texts(node.at("/spec/podCIDRs"))).stream()
                   .anyMatch(own -> !own.isWithin(pods)));
       if (!outside.isEmpty()) {
         fail(
@@ -483,6 +487,24 @@ final class PreflightChecks {
     passIfNothingFound("nodes", "all nodes are online");
   }
 
+  private void checkKubeletAddresses() {
+    var nodes = new ArrayList<KubeletAddress>();
+    for (var node : facts.nodes()) {
+      var labeled = node.deepCopy();
+      if (plan.edges().contains(KubeObjects.name(node))) {
+        labeled.withObject("/metadata/labels").put(NodeManifestParser.EDGE, "");
+      }
+      nodes.add(KubeletAddress.of(labeled));
+    }
+    var servers =
+        facts.named("EndpointSlice", "kubernetes").findValues("addresses").stream()
+            .map(each -> IpAddress.parse(each.path(0).asText()))
+            .toList();
+    KubeletAddress.warnings(nodes, servers, _ -> true)
+        .forEach(each -> warn(each.code(), each.message(), each.fix()));
+    passIfNothingFound(KubeletAddress.CHECK, "no Node needs another InternalIP");
+  }
+
   /** Checks that root access to a connector gives no credentials of the cluster. */
   private void checkProduction() {
     var connectors = new TreeSet<>(List.of(plan.connector()));
@@ -491,7 +513,7 @@ final class PreflightChecks {
         .forEach(more -> connectors.add(more.path("node").asText()));
     for (var name : connectors) {
       var node = facts.named("Node", name);
-      if (KubernetesClusterFacts.isControlPlane(node)) {
+      if (KubeObjects.isControlPlane(node)) {
         fail(
             "production",
             "the connector %s is a control plane node, so its host has the credentials of the cluster"

@@ -195,7 +195,7 @@ final class PodExecSession implements WebSocket.Listener {
         ExitCode.UNREACHABLE,
         prefix
             + (status >= HttpURLConnection.HTTP_INTERNAL_ERROR
-                ? "the API server cannot reach the container (HTTP %d); if the node is offline or uses NAT, run the command on its host"
+                ? "the API server cannot reach the container (HTTP %d); run 'selvedge doctor' for the cause, or run the command on the node's host"
                     .formatted(status)
                 : KubeApiConnectionConfig.describe(failed)
                     + "; check the pod with 'kubectl -n selvedge get pods -o wide'"),

@@ -183,6 +183,33 @@ class PreflightChecksTest {
     assertThat(findings(cluster, values, PASSING, warning)).doesNotContain("production");
   }
 
+  @Test
+  void warnsAboutKubeletsThatKubernetesCannotReach() {
+    var edge =
+        """
+        spec: { podCIDRs: [10.244.1.0/24] },
+        status: { nodeInfo: { kubeletVersion: v1.34.3 }, addresses: [{ type: InternalIP, address: %s }] }\
+        """;
+    var label = "{ node-role.kubernetes.io/edge: '' }";
+    var failed = PreflightFinding.Outcome.FAILED;
+    var warning = PreflightFinding.Outcome.WARNING;
+    var cluster = InstallFixture.typical().node("edge1", label, edge.formatted("192.168.1.10"));
+    assertThat(findings(cluster, "", PASSING, warning))
+        .contains("kubelet-address: Kubernetes dials edge1");
+
+    cluster.node("edge1", label, edge.formatted("10.244.1.1"));
+    assertThat(findings(cluster, "", PASSING, warning)).doesNotContain("kubelet-address");
+    assertThat(findings(cluster, "", PASSING, failed)).doesNotContain("cidrs");
+
+    cluster
+        .node("cloud1", "{ node-role.kubernetes.io/connector: '' }", "status: {}")
+        .add("EndpointSlice", "kubernetes", "endpoints: [{ addresses: [172.16.0.4] }]");
+    assertThat(findings(cluster, "", PASSING, warning)).contains("the API server runs on no Node");
+
+    cluster.node("edge1", label, edge.formatted("10.244.1.2"));
+    assertThat(findings(cluster, "", PASSING, failed)).contains("contains the address of edge1");
+  }
+
   private static String findings(
       InstallFixture cluster,
       String values,

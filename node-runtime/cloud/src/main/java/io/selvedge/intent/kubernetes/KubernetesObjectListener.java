@@ -57,12 +57,20 @@ public interface KubernetesObjectListener {
     return Map.of();
   }
 
+  /** Returns the warnings that concern several Nodes together. */
+  default List<Problem> warnings(Intent intent) {
+    return List.of();
+  }
+
   /** Returns whether the operator deploys the agents, which then join by themselves. */
   default boolean deploysAgents() {
     return false;
   }
 
-  /** Sets a callback that runs whenever {@link #nodeProblems} may have a new result. */
+  /**
+   * Sets a callback that runs whenever {@link #nodeProblems} or {@link #warnings} may have a new
+   * result.
+   */
   default void onNodeProblemsChange(Runnable callback) {}
 
   /** Returns a listener that notifies this listener first and then the other. */
@@ -92,6 +100,11 @@ public interface KubernetesObjectListener {
         var problems = new TreeMap<String, Problem>();
         both.forEach(each -> problems.putAll(each.nodeProblems(intent, joined)));
         return problems;
+      }
+
+      @Override
+      public List<Problem> warnings(Intent intent) {
+        return both.stream().flatMap(each -> each.warnings(intent).stream()).toList();
       }
 
       @Override

@@ -7,7 +7,7 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.model.CloudPodNetworkSettings.Cni;
 import io.selvedge.model.Intent;
 import io.selvedge.model.Problem;
-import java.util.Set;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The kind of agent pod that a Node's labels and kubelet call for. */
@@ -18,19 +18,28 @@ public enum AgentPodKind {
   CLOUD_AGENT,
   /** The Node is a KubeEdge edge, which needs a bare pod to boot offline. */
   KUBEEDGE,
-  /** The Node gets a suitable pod in every configuration. */
+  /** The Node gets a suitable pod in every configuration, or needs none. */
   STANDARD;
 
-  /** Classifies a Node by the keys of its labels and by {@code status.nodeInfo.kubeletVersion}. */
-  public static AgentPodKind of(Set<String> labels, String kubeletVersion) {
-    if (labels.contains(NodeManifestParser.EDGE)) {
-      return kubeletVersion.contains("-kubeedge") ? KUBEEDGE : STANDARD;
+  /** The label that keeps agent pods off an edge if its value is {@link #SYSTEMD}. */
+  public static final String LABEL = "selvedge.io/agent";
+
+  public static final String SYSTEMD = "systemd";
+
+  public static boolean usesSystemd(Map<String, String> labels) {
+    return labels.containsKey(NodeManifestParser.EDGE) && SYSTEMD.equals(labels.get(LABEL));
+  }
+
+  /** Classifies a Node by its labels and by {@code status.nodeInfo.kubeletVersion}. */
+  public static AgentPodKind of(Map<String, String> labels, String kubeletVersion) {
+    if (labels.containsKey(NodeManifestParser.EDGE)) {
+      return kubeletVersion.contains("-kubeedge") && !usesSystemd(labels) ? KUBEEDGE : STANDARD;
     }
-    if (labels.contains(IntentAssembler.CONNECTOR_LABEL)
-        || labels.contains(NodeManifestParser.AUTHORITY)) {
+    if (labels.containsKey(IntentAssembler.CONNECTOR_LABEL)
+        || labels.containsKey(NodeManifestParser.AUTHORITY)) {
       return STANDARD;
     }
-    return labels.contains(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
+    return labels.containsKey(NodeManifestParser.CLOUD_AGENT) ? CLOUD_AGENT : UNLABELED;
   }
 
   /** Returns whether {@link #problem} can return a message for any node with this placement. */

@@ -144,7 +144,9 @@ public final class AgentRollingUpdate {
         .forEach((name, node) -> {
           var pod = byNode.get(name);
           boolean needsUpdate = pod != null && pod.phase() != Phase.DELETED && isOutdated.test(pod);
-          nodes.add(new RolloutNode(node, pod, needsUpdate, health));
+          if (!node.usesSystemd()) {
+            nodes.add(new RolloutNode(node, pod, needsUpdate, health));
+          }
         });
     connectors = select(nodes, node -> node.facts().isActiveConnector());
   }

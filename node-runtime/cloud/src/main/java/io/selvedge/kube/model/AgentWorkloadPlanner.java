@@ -455,7 +455,7 @@ final class AgentWorkloadPlanner {
    */
   private boolean isManaged(AgentPod pod) {
     var node = facts.nodes().get(pod.node());
-    if (node == null || isObsolete(pod)) {
+    if (node == null || node.usesSystemd() || isObsolete(pod)) {
       return false;
     }
     if (pod.component().equals(PodTemplates.EDGE)) {
@@ -471,8 +471,8 @@ final class AgentWorkloadPlanner {
   }
 
   /**
-   * Returns whether the pod is a bare edge pod that has terminated, or whose node is no longer an
-   * edge. The operator must delete such a pod itself, because no DaemonSet owns it.
+   * Returns whether the pod is a bare edge pod that has terminated, or whose node no longer needs
+   * it. The operator must delete such a pod itself, because no DaemonSet owns it.
    */
   private boolean isObsolete(AgentPod pod) {
     var node = facts.nodes().get(pod.node());
@@ -480,7 +480,7 @@ final class AgentWorkloadPlanner {
         && pod.bare()
         && pod.component().equals(PodTemplates.EDGE)
         && pod.phase() != Phase.DELETED
-        && (!node.edge() || pod.phase() == Phase.ENDED);
+        && (!node.edge() || node.usesSystemd() || pod.phase() == Phase.ENDED);
   }
 
   private String hashFor(AgentPod pod) {

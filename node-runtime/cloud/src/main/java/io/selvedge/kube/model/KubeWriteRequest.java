@@ -22,6 +22,12 @@ public sealed interface KubeWriteRequest {
    */
   record Delete(ManagedResourceKind kind, String name, String uid) implements KubeWriteRequest {}
 
+  /**
+   * Sends a JSON merge patch for either the spec or the status of a Node. The patch names the
+   * resource version for which it was computed.
+   */
+  record PatchNode(String name, JsonNode patch) implements KubeWriteRequest {}
+
   /** Sets one annotation on the Node with this name and UID. */
   record AnnotateNode(String name, String uid, String key, String value)
       implements KubeWriteRequest {}

@@ -24,13 +24,15 @@ import org.jspecify.annotations.Nullable;
  * @param workloads the pod settings of the Fabric; null if the operator manages no pods
  * @param clusters the pod and service CIDRs of other clusters, by cluster name
  * @param nodes the Nodes that exist in Kubernetes and are accepted in the intent
+ * @param nodePatches the writes that give edges their {@link KubeletAddress}
  */
 public record OperatorInputs(
     Intent.FabricIntent fabric,
     String uid,
     @Nullable AgentPodSettings workloads,
     SortedMap<String, List<Cidr>> clusters,
-    SortedMap<String, NodeFacts> nodes) {
+    SortedMap<String, NodeFacts> nodes,
+    List<KubeWriteRequest> nodePatches) {
 
   /**
    * The pod settings of a Fabric.
@@ -66,7 +68,7 @@ public record OperatorInputs(
      * Returns the {@code nodeSettings} for a node with the given labels, as the JSON list that the
      * agent reads. An empty value in a selector matches any value of that label.
      */
-    String nodeSettings(Map<String, String> labels) {
+    public String nodeSettings(Map<String, String> labels) {
       var selected = new StringJoiner(",", "[", "]");
       for (var entry : spec.path("nodeSettings")) {
         if (entry
@@ -128,6 +130,11 @@ public record OperatorInputs(
       return roles.contains(NodeRole.EDGE);
     }
 
+    /** Returns whether the node is an edge that gets no agent pod. */
+    boolean usesSystemd() {
+      return AgentPodKind.usesSystemd(labels);
+    }
+
     /** Returns whether the node is a connector that does not run the authority. */
     boolean isPlainConnector() {
       return roles.contains(NodeRole.CONNECTOR) && roles.contains(NodeRole.AGENT);
@@ -165,7 +172,7 @@ public record OperatorInputs(
   /** Returns the edges for which the operator creates bare pods. */
   public List<NodeFacts> bareEdges() {
     return workloads != null && workloads.usesBarePods()
-        ? nodes.values().stream().filter(NodeFacts::edge).toList()
+        ? nodes.values().stream().filter(node -> node.edge() && !node.usesSystemd()).toList()
         : List.of();
   }
 

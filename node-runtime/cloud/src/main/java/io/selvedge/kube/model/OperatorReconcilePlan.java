@@ -51,7 +51,7 @@ public record OperatorReconcilePlan(
       String activeNode,
       Instant now)
       throws IOException {
-    var writes = new ArrayList<KubeWriteRequest>();
+    var writes = new ArrayList<>(facts.nodePatches());
     for (var node : facts.nodes().values()) {
       if (node.newMetricsAddress() != null) {
         writes.add(

@@ -69,6 +69,12 @@ final class PodTemplates {
             .putArray("matchExpressions");
     if (component.equals(EDGE)) {
       roles.addObject().put("key", NodeManifestParser.EDGE).put("operator", "Exists");
+      roles
+          .addObject()
+          .put("key", AgentPodKind.LABEL)
+          .put("operator", "NotIn")
+          .putArray("values")
+          .add(AgentPodKind.SYSTEMD);
     } else if (component.equals(CONNECTOR)) {
       roles
           .addObject()

@@ -7,8 +7,12 @@ import static io.selvedge.kube.model.ManagedResourceKind.MANAGER;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.Watcher;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.selvedge.intent.IntentObjectKind;
+import io.selvedge.intent.KubeObjects;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
 import io.selvedge.kube.model.AgentPod;
@@ -16,6 +20,7 @@ import io.selvedge.kube.model.KubeWriteRequest;
 import io.selvedge.kube.model.LiveKubeObjects;
 import io.selvedge.kube.model.ManagedResourceKind;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.Map;
@@ -90,10 +95,23 @@ public final class KubeResourceClient implements AutoCloseable {
         LOG.info("deleted {} {}", kind.kindName(), name);
       }
       case KubeWriteRequest.AnnotateNode(var name, var uid, var key, var value) -> {
-        // The status subresource also accepts annotations, so the operator needs no
-        // permission to change a Node's spec.
+        // The status subresource also accepts annotations.
         var node = new ObjectMetaBuilder().withName(name).withUid(uid).addToAnnotations(key, value);
         client.applyStatus(IntentObjectKind.NODE, MANAGER, node.build(), Map.of());
+      }
+      case KubeWriteRequest.PatchNode(var name, var patch) -> {
+        try {
+          var _ =
+              client
+                  .resource(IntentObjectKind.NODE, KubeObjects.create(IntentObjectKind.NODE, name))
+                  .subresource(patch.has("status") ? "status" : null)
+                  .patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+        } catch (KubernetesClientException failed) {
+          // After a conflict, the watch delivers the newer Node, which starts another round.
+          if (failed.getCode() != HttpURLConnection.HTTP_CONFLICT) {
+            throw failed;
+          }
+        }
       }
     }
   }

@@ -12,6 +12,8 @@ import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.model.AgentAnnotationTranslator;
 import io.selvedge.kube.model.AgentPodKind;
+import io.selvedge.kube.model.KubeWriteRequest;
+import io.selvedge.kube.model.KubeletAddress;
 import io.selvedge.kube.model.OperatorInputs;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import io.selvedge.model.Cidr;
@@ -19,6 +21,7 @@ import io.selvedge.model.Intent;
 import io.selvedge.model.NodeRole;
 import io.selvedge.model.Payload.NodeGrant;
 import io.selvedge.model.Problem;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +32,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +51,8 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
 
   private record CachedNode(
       String uid,
+      String resourceVersion,
+      KubeletAddress address,
       boolean kubeletReachable,
       boolean hasSubnets,
       String metricsAddress,
@@ -64,6 +70,12 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
   private final Set<IntentObjectKind> listed = ConcurrentHashMap.newKeySet();
   private final Semaphore poolChanges = new Semaphore(0);
   private volatile Runnable onProblemsChange = () -> {};
+
+  /** Counts the changes of cached objects that can affect {@link #warnings}. */
+  private final AtomicLong changes = new AtomicLong();
+
+  private List<Object> warningInputs = List.of();
+  private List<Problem> warnings = List.of();
 
   @Override
   public void onUpdate(
@@ -84,7 +96,7 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
         // The last valid workloads remain, so that invalid nodeSettings reach no node.
         boolean isInvalid = declared.declarations().isEmpty() && !declared.rejections().isEmpty();
         if (!isInvalid && !fabric.equals(fabrics.put(metadata.getName(), fabric))) {
-          onProblemsChange.run();
+          notifyChange();
         }
       }
       case NODE -> {
@@ -98,6 +110,11 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
               .getOrDefault(before.placement(), new HashSet<>())
               .remove(metadata.getName());
           onProblemsChange.run();
+        }
+        if (before == null
+            || !before.address().equals(node.address())
+            || !before.arguments().equals(node.arguments())) {
+          notifyChange();
         }
       }
       case CLUSTER ->
@@ -122,6 +139,9 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
   public void onDelete(IntentObjectKind kind, String name) {
     tokens.onDelete(kind, name);
     names(kind).forEach(known -> known.remove(name));
+    if (kind == IntentObjectKind.NODE) {
+      notifyChange();
+    }
     if (kind == IntentObjectKind.POOL) {
       poolChanges.release();
     }
@@ -132,6 +152,35 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
     tokens.onList(kind, names);
     names(kind).forEach(known -> known.retainAll(names));
     listed.add(kind);
+    notifyChange();
+  }
+
+  private void notifyChange() {
+    changes.incrementAndGet();
+    onProblemsChange.run();
+  }
+
+  @Override
+  public synchronized List<Problem> warnings(Intent intent) {
+    var servers = intent.fabric().cloud().apiServers().keySet();
+    var inputs = List.of(changes.get(), servers, intent.nodeLabels());
+    if (!inputs.equals(warningInputs)) {
+      warningInputs = inputs;
+      var all = nodes.values().stream().map(CachedNode::address).toList();
+      warnings = KubeletAddress.warnings(all, servers, name -> isChecked(name, intent));
+    }
+    return warnings;
+  }
+
+  /** Returns whether no {@code disabled-checks} of a node lists the check of its address. */
+  private boolean isChecked(String name, Intent intent) {
+    var node = nodes.get(name);
+    var fabric = fabrics.get(intent.fabric().cluster());
+    var settings =
+        fabric == null || fabric.workloads() == null
+            ? ""
+            : fabric.workloads().nodeSettings(intent.labels(name));
+    return node != null && !(settings + node.arguments()).contains(KubeletAddress.CHECK);
   }
 
   @Override
@@ -191,6 +240,7 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
     var grants = granted.get();
     var problems = nodeProblems(intent, grants.keySet());
     var facts = new TreeMap<String, NodeFacts>();
+    var patches = new ArrayList<KubeWriteRequest>();
     nodes.forEach((name, seen) -> {
       var desired = intent.nodes().get(name);
       var grant = grants.get(name);
@@ -200,6 +250,11 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
             grant != null && edge && desired.podCidrs().isEmpty() && !seen.hasSubnets()
                 ? cidrsInPools(grant, intent)
                 : List.<Cidr>of();
+        if (edge && grant != null) {
+          seen.address()
+              .nextWrite(seen.resourceVersion(), grant.podCidrs(), intent.fabric().clusterCidrs())
+              .ifPresent(patches::add);
+        }
         var metrics = metricsAddress(fabric.workloads(), grant);
         facts.put(
             name,
@@ -222,7 +277,8 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
     remote.replaceAll(
         (_, cidrs) -> cidrs.stream().filter(cidr -> !cidr.overlapsAny(services)).toList());
     admitted.forEach((name, cidrs) -> remote.put(name, List.copyOf(cidrs)));
-    return new OperatorInputs(intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts);
+    return new OperatorInputs(
+        intent.fabric(), fabric.uid(), fabric.workloads(), remote, facts, patches);
   }
 
   /**
@@ -296,10 +352,12 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
     Object kubeletVersion = node.get("status", "nodeInfo", "kubeletVersion");
     return new CachedNode(
         node.getMetadata().getUid(),
+        node.getMetadata().getResourceVersion(),
+        KubeletAddress.of(KubeApiClient.JSON.valueToTree(node)),
         kubeletReachable,
         annotations.containsKey(NodeManifestParser.SUBNETS),
         annotations.getOrDefault(NodeFacts.METRICS_ADDRESS, ""),
-        AgentPodKind.of(labels.keySet(), String.valueOf(kubeletVersion)),
+        AgentPodKind.of(labels, String.valueOf(kubeletVersion)),
         arguments);
   }
 }

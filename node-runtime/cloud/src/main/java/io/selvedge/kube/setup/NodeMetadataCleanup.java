@@ -12,6 +12,7 @@ import io.selvedge.intent.KubeObjects;
 import io.selvedge.intent.manifest.NodeManifestParser;
 import io.selvedge.kube.client.KubeApiClient;
 import io.selvedge.kube.client.KubeApiConnectionConfig;
+import io.selvedge.kube.model.KubeletAddress;
 import io.selvedge.kube.model.ManagedResourceKind;
 import io.selvedge.kube.model.OperatorInputs.NodeFacts;
 import java.io.IOException;
@@ -75,6 +76,14 @@ public record NodeMetadataCleanup(KubeApiClient cluster) {
               .at("/fieldsV1/f:metadata/f:annotations")
               .has("f:" + NodeManifestParser.SUBNETS)) {
         patch.withObject("/metadata/annotations").putNull(NodeManifestParser.SUBNETS);
+        if (KubeletAddress.of(node).isTunneled()) {
+          // The next installation may give this gateway address to another edge.
+          patch
+              .withArray("/status/addresses")
+              .addObject()
+              .put("type", "InternalIP")
+              .put("$patch", "delete");
+        }
       }
     }
     if (node.at("/metadata/annotations").has(NodeFacts.METRICS_ADDRESS)) {

@@ -170,7 +170,7 @@ final class FakeFleet {
     var endpoint = "private";
     var pods = hosts.values().stream().flatMap(host -> host.pods.stream()).map(AgentPod::of);
     return OperatorReconcilePlan.of(
-        new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes),
+        new OperatorInputs(fabric, "uid", settings, new TreeMap<>(), nodes, List.of()),
         new JoinConfig("00", "entrance", "audience", Map.of(), "id", List.of(), endpoint),
         new LiveKubeObjects(objects, pods.toList()),
         name ->
@@ -190,7 +190,8 @@ final class FakeFleet {
           of(kind).remove(name);
       case KubeWriteRequest.Delete(_, _, var uid) ->
           hosts.values().forEach(host -> delete(host, uid));
-      case KubeWriteRequest.AnnotateNode _ -> throw new AssertionError(write);
+      case KubeWriteRequest.AnnotateNode _, KubeWriteRequest.PatchNode _ ->
+          throw new AssertionError(write);
     }
   }
 

@@ -64,6 +64,28 @@ class OperatorObjectCacheTest {
     assertThat(problems()).containsOnlyKeys("unchanged");
   }
 
+  @Test
+  void followsTheAddressesOfEdgesUnlessTheirCheckIsOff() {
+    setEdgeWorkloads("DaemonSet");
+    var status =
+        Map.of(
+            "nodeInfo",
+            Map.of("kubeletVersion", "v1.34.3"),
+            "addresses",
+            List.of(Map.of("type", "InternalIP", "address", "192.168.1.10")));
+    update(IntentObjectKind.NODE, "edge1", EDGE, Map.of("status", status));
+    assertThat(objects.warnings(intent())).hasSize(1).isSameAs(objects.warnings(intent()));
+    update(IntentObjectKind.NODE, "edge2", EDGE, Map.of("status", status));
+    assertThat(objects.warnings(intent())).hasSize(2);
+    objects.onDelete(IntentObjectKind.NODE, "edge2");
+    assertThat(objects.warnings(intent())).hasSize(1);
+
+    var settings = List.of(Map.of("settings", Map.of("disabled-checks", "kubelet-address")));
+    var spec = Map.of("workloads", Map.of("image", "selvedge", "nodeSettings", settings));
+    update(IntentObjectKind.FABRIC, "beijing", Map.of(), Map.of("spec", spec));
+    assertThat(objects.warnings(intent())).isEmpty();
+  }
+
   private Map<String, String> problems() {
     var noneJoined =
         new AbstractSet<String>() {
@@ -83,6 +105,14 @@ class OperatorObjectCacheTest {
             return 0;
           }
         };
+    var texts = new TreeMap<String, String>();
+    objects
+        .nodeProblems(intent(), noneJoined)
+        .forEach((node, problem) -> texts.put(node, problem.toString()));
+    return texts;
+  }
+
+  private Intent intent() {
     var fabric =
         new Intent.FabricIntent(
             "beijing",
@@ -95,19 +125,8 @@ class OperatorObjectCacheTest {
             ConnectorPorts.DEFAULT,
             FabricDnsSettings.DEFAULT,
             false);
-    var texts = new TreeMap<String, String>();
-    objects
-        .nodeProblems(
-            new Intent(
-                fabric,
-                nodes,
-                new TreeMap<>(),
-                new TreeMap<>(),
-                ClusterSetIntent.NONE,
-                PolicyIntent.EMPTY),
-            noneJoined)
-        .forEach((node, problem) -> texts.put(node, problem.toString()));
-    return texts;
+    return new Intent(
+        fabric, nodes, new TreeMap<>(), new TreeMap<>(), ClusterSetIntent.NONE, PolicyIntent.EMPTY);
   }
 
   private void setEdgeWorkloads(String edges) {

@@ -189,6 +189,7 @@ public record NodeSettings(
             "egress",
             "forwarding",
             "host-ports",
+            "kubelet-address",
             "multus",
             "pod-addresses",
             "published-ports",
