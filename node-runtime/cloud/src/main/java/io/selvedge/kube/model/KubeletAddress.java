@@ -104,7 +104,7 @@ public record KubeletAddress(
       gateways.stream()
           .filter(each -> Cidr.gatewayFor(each, podCidrs).equals(Optional.of(each)))
           .forEach(
-              each -> addresses.addObject().put("type", "InternalIP").put("address", "" + each));
+              each -> addresses.addObject().put("type", "InternalIP").put("address", each.toCanonicalString()));
       addresses.addAll(others);
     }
     return Optional.of(new KubeWriteRequest.PatchNode(name, patch));
@@ -120,7 +120,7 @@ public record KubeletAddress(
 
   private boolean has(IpAddress address) {
     return internal.contains(address)
-        || others.stream().anyMatch(each -> each.path("address").asText().equals("" + address));
+        || others.stream().anyMatch(each -> each.path("address").asText().equals(address.toCanonicalString()));
   }
 
   /**

@@ -19,7 +19,7 @@ class KubeletAddressTest {
   private static final String GATEWAYS =
       "{'metadata':{'resourceVersion':'7'},'status':{'addresses':["
           + "{'type':'InternalIP','address':'10.244.1.1'},"
-          + "{'type':'InternalIP','address':'fd00:0:0:1:0:0:0:1'},"
+          + "{'type':'InternalIP','address':'fd00:0:0:1::1'},"
           + "{'type':'Hostname','address':'edge1'}]}}";
 
   @Test
