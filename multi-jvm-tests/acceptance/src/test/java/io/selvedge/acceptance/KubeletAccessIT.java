@@ -66,7 +66,7 @@ class KubeletAccessIT {
     var warnings =
         new String[] {"dials edge1, edge2 outside", TAINT, "192.168.1.10 (edge1, edge2)"};
     eventually(() -> assertThat(doctor()).contains(warnings).contains("selvedge invite edge3"));
-    assertThat(commands.selvedge("install --dry-run")).contains(warnings);
+    assertThat(commands.selvedge("install --dry-run --registry localhost --cni none")).contains(warnings);
 
     switchRegisteredEdge1();
     registerEdge2Again();
@@ -136,9 +136,9 @@ class KubeletAccessIT {
     eventually(() -> assertThat(get("node/edge2", ".spec.taints")).contains("uninitialized"));
     assertThat(internalIp("edge2")).isEmpty();
     sh("kubectl label node edge2 node-role.kubernetes.io/edge= selvedge.io/site=shop-b");
-// Deleting the Node has revoked its name, and the tokens from before the invitation.
-eventually(() -> sh("kubectl selvedge invite --tokens edge2"));
-sh("kubectl -n selvedge delete pods --field-selector spec.nodeName=edge2");
+    // Deleting the Node has revoked its name, and the tokens from before the invitation.
+    eventually(() -> sh("kubectl selvedge invite --tokens edge2"));
+    sh("kubectl -n selvedge delete pods --field-selector spec.nodeName=edge2");
     awaitGatewayAddress("edge2");
   }
 
@@ -251,7 +251,10 @@ sh("kubectl -n selvedge delete pods --field-selector spec.nodeName=edge2");
     var connect =
         "socat -u /dev/null TCP:%s:10250,connect-timeout=3".formatted(internalIp("edge2"));
     sh("! " + connect);
-    assertThat(ProcessRunner.run(lab().netns("cloud1-a").command(List.of("sh", "-c", connect)), "").err()).contains("timed out");
+    assertThat(
+            ProcessRunner.run(lab().netns("cloud1-a").command(List.of("sh", "-c", connect)), "")
+                .err())
+        .contains("timed out");
     sh(connect.replace(internalIp("edge2"), internalIp("edge3")));
   }
 

@@ -503,7 +503,8 @@ class InstallCommandsIT {
       setStatus(
           command,
           "app.kubernetes.io/component=cloud",
-          "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }]");
+          "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }],"
+ + " containerStatuses: [{ name: node, state: { running: {} } }]");
       kubectl(
           "patch",
           "fabric/beijing",

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -332,38 +333,34 @@ class OperatorIT {
         .contains("192.168.1.10", CLOUD_TAINT);
   }
 
-  private void checkPolicyLimitsWritesToNodes() {
+  private void checkPolicyLimitsWritesToNodes() throws IOException {
     var address =
         "status: { addresses: [{ type: InternalIP, address: 10.0.0.9 }, { type: Hostname, address:"
             + " %s }] }";
     var label = "metadata: { labels: { node-role.kubernetes.io/edge: '' } }";
-    assertRejected("cloud2", "status", address.formatted("till"), "InternalIPs of an edge");
-    assertRejected("edge2", "status", address.formatted("other"), "InternalIPs of an edge");
-    assertRejected("cloud2", "status", label, "metadata");
-    assertRejected("edge2", "", "metadata: { labels: { a: b } }", "metadata");
-    assertRejected("edge2", "", "metadata: { annotations: { a: b } }", "metadata");
-    assertRejected("edge2", "", "spec: { taints: null }", "only remove the taint");
-    assertRejected("edge2", "", "spec: { unschedulable: true }", "only remove the taint");
-    assertRejected("edge2", "", "spec: { providerID: other }", "only remove the taint");
+    assertRejected("cloud2", address.formatted("till"), "InternalIPs of an edge");
+    assertRejected("edge2", address.formatted("other"), "InternalIPs of an edge");
+    assertRejected("cloud2", label + "\nstatus: {}", "metadata");
+    assertRejected("edge2", "metadata: { labels: { a: b } }", "metadata");
+    assertRejected("edge2", "metadata: { annotations: { a: b } }", "metadata");
+    assertRejected("edge2", "spec: { taints: null }", "only remove the taint");
+    assertRejected("edge2", "spec: { unschedulable: true }", "only remove the taint");
+    assertRejected("edge2", "spec: { providerID: other }", "only remove the taint");
     var taints = admin.nodes().withName("cloud2").get().getSpec().getTaints();
     var all = "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
-    assertRejected("edge2", "", all, "only remove the taint");
+    assertRejected("edge2", all, "only remove the taint");
     taints.removeIf(taint -> taint.getKey().equals(CLOUD_TAINT));
     var others =
         "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
-    assertRejected("cloud2", "", others, "only remove the taint");
+    assertRejected("cloud2", others, "only remove the taint");
   }
 
-  private void assertRejected(String node, String subresource, String patch, String reason) {
-    assertThatThrownBy(() ->
-            kubernetes.kubectl(
-                "patch",
-                "node/" + node,
-                "--subresource=" + subresource,
-                "--type=merge",
-                "--patch=" + patch,
-                "--as=system:serviceaccount:selvedge:cloud"))
-        .hasMessageContainingAll("selvedge-node-writes", reason);
+  private void assertRejected(String node, String patch, String reason) throws IOException {
+    var json = admin.getKubernetesSerialization().unmarshal(patch, JsonNode.class);
+    try (var api = new KubeResourceClient(access)) {
+      assertThatThrownBy(() -> api.write(new KubeWriteRequest.PatchNode(node, json)))
+          .hasMessageContainingAll("selvedge-node-writes", reason);
+    }
   }
 
   private void checkLoopRecordsRollout() throws IOException {

@@ -27,8 +27,8 @@ import java.util.function.Predicate;
  * @param internal the valid InternalIPs
  * @param others the entries of {@code status.addresses} that have another type
  * @param isTunneled whether the Node is an edge whose InternalIP is its gateway address
- * @param needsTunnel whether the Node is an edge that the cloud may reach, and has a standard
- *     kubelet; KubeEdge and k3s have their own tunnels, and ignore the flag
+ * @param needsTunnel whether the Node is an edge that the cloud may reach, with a standard kubelet
+ * @param hasOwnTunnel whether the Node runs KubeEdge or k3s, which maintain its addresses
  */
 public record KubeletAddress(
     String name,
@@ -36,7 +36,7 @@ public record KubeletAddress(
     List<JsonNode> others,
     List<JsonNode> taints,
     boolean isTunneled,
-    boolean needsTunnel,
+    boolean needsTunnel, boolean hasOwnTunnel,
     boolean hasKubelet,
     boolean isControlPlane) {
   /** The name of the check in {@code install} and {@code doctor}. */
@@ -60,11 +60,12 @@ public record KubeletAddress(
       }
     }
     var cidrs = new ArrayList<>(KubeObjects.texts(node.at("/spec/podCIDRs")));
-    cidrs.addAll(List.of(KubeObjects.annotation(node, NodeManifestParser.SUBNETS).split(" *, *")));
+    cidrs.addAll(List.of(KubeObjects.annotation(node, NodeManifestParser.SUBNETS).split(" *, *", -1)));
     var gateways = KubeObjects.cidrs(cidrs).stream().map(Cidr::gateway).toList();
     var labels = KubeObjects.labels(node);
     var version = node.at("/status/nodeInfo/kubeletVersion").asText();
-    boolean isEdge = labels.has(NodeManifestParser.EDGE);
+    boolean hasOwnTunnel = version.matches(".*(kubeedge|k3s).*");
+boolean isEdge = labels.has(NodeManifestParser.EDGE);
     return new KubeletAddress(
         KubeObjects.name(node),
         internal,
@@ -73,24 +74,24 @@ public record KubeletAddress(
         isEdge && !internal.isEmpty() && gateways.containsAll(internal),
         isEdge
             && labels.path(CloudToEdgeAccessSettings.LABEL).asText("true").equals("true")
-            && !version.matches("|.*(kubeedge|k3s).*"),
+            && !hasOwnTunnel, hasOwnTunnel,
         !version.isEmpty(),
         KubeObjects.isControlPlane(node));
   }
 
   /**
    * Returns the next write for an edge: first its gateway addresses, and then the removal of the
-   * taint. Another address is replaced only on a tainted Node, because a kubelet without the flag
-   * would restore it. A previous gateway address is always replaced.
+   * taint. An InternalIP is replaced only on a tainted Node, because a kubelet without the flag
+   * would restore it.
    */
   public Optional<KubeWriteRequest> nextWrite(
-      String resourceVersion, Collection<Cidr> podCidrs, Collection<Cidr> clusterCidrs) {
+      String resourceVersion, Collection<Cidr> podCidrs) {
     var gateways = podCidrs.stream().map(Cidr::gateway).toList();
-    boolean isSet = !internal.isEmpty() && gateways.containsAll(internal);
+    boolean isSet = hasOwnTunnel || (!internal.isEmpty() && gateways.containsAll(internal));
     // With the flag, a kubelet whose Node already exists reports only its host name.
     boolean isLeftToOperator =
-        !others.isEmpty() && internal.stream().allMatch(each -> each.isWithin(clusterCidrs));
-    if (gateways.isEmpty() || (!isTainted() && (isSet || !isLeftToOperator))) {
+        !isSet && internal.isEmpty() && !others.isEmpty();
+    if (gateways.isEmpty() || !(isTainted() || isLeftToOperator)) {
       return Optional.empty();
     }
     var patch = JsonNodeFactory.instance.objectNode();
@@ -103,8 +104,11 @@ public record KubeletAddress(
       var addresses = patch.withArray("/status/addresses");
       gateways.stream()
           .filter(each -> Cidr.gatewayFor(each, podCidrs).equals(Optional.of(each)))
-          .forEach(
-              each -> addresses.addObject().put("type", "InternalIP").put("address", each.toCanonicalString()));
+          .forEach(each ->
+              addresses
+                  .addObject()
+                  .put("type", "InternalIP")
+                  .put("address", each.toCanonicalString()));
       addresses.addAll(others);
     }
     return Optional.of(new KubeWriteRequest.PatchNode(name, patch));
@@ -120,7 +124,8 @@ public record KubeletAddress(
 
   private boolean has(IpAddress address) {
     return internal.contains(address)
-        || others.stream().anyMatch(each -> each.path("address").asText().equals(address.toCanonicalString()));
+        || others.stream()
+            .anyMatch(each -> each.path("address").asText().equals(address.toCanonicalString()));
   }
 
   /**

@@ -252,7 +252,7 @@ public final class OperatorObjectCache implements KubernetesObjectListener {
                 : List.<Cidr>of();
         if (edge && grant != null) {
           seen.address()
-              .nextWrite(seen.resourceVersion(), grant.podCidrs(), intent.fabric().clusterCidrs())
+              .nextWrite(seen.resourceVersion(), grant.podCidrs())
               .ifPresent(patches::add);
         }
         var metrics = metricsAddress(fabric.workloads(), grant);

@@ -30,14 +30,21 @@ class KubeletAddressTest {
   }
 
   @Test
-  void replacesAMissingOrPreviousGatewayWithoutTheTaint() {
+  void addsAMissingAddressWithoutTheTaint() {
     assertThat(nextPatch(edge("edge1"))).isEqualTo(GATEWAYS);
-    assertThat(nextPatch(edge("edge1", "10.244.9.1"))).isEqualTo(GATEWAYS);
+    }
+
+  @Test
+  void removesOnlyTheTaintOfAnEdgeWithItsOwnTunnel() {
+    var node = edge("edge1", LAN);
+    node.withObject("/status/nodeInfo").put("kubeletVersion", "v1.32.10-kubeedge-v1.23.1");
+    assertThat(nextPatch(tainted(node))).contains("'taints':[{'key':'own'}]").doesNotContain("status");
   }
 
   @Test
   void leavesTheAddressesThatAKubeletMaintains() {
     assertThat(nextPatch(edge("edge1", LAN))).isEmpty();
+assertThat(nextPatch(edge("edge1", "10.244.9.10"))).as("a LAN in the pod range").isEmpty();
     assertThat(nextPatch(edge("edge1", "10.244.1.1"))).as("--node-ip of one family").isEmpty();
     assertThat(nextPatch(edge("edge1").without("status"))).as("no kubelet yet").isEmpty();
   }
@@ -45,7 +52,7 @@ class KubeletAddressTest {
   @Test
   void keepsTheTaintOfAnEdgeWithoutAPodCidr() {
     var address = KubeletAddress.of(tainted(edge("edge1")));
-    assertThat(address.nextWrite("7", List.of(), List.of())).isEmpty();
+    assertThat(address.nextWrite("7", List.of())).isEmpty();
   }
 
   @Test
@@ -113,8 +120,7 @@ class KubeletAddressTest {
     return KubeletAddress.of(node)
         .nextWrite(
             "7",
-            KubeObjects.cidrs(List.of("10.244.1.0/24", "10.244.8.0/24", "fd00:0:0:1::/64")),
-            KubeObjects.cidrs(List.of("10.244.0.0/16", "fd00::/48")))
+            KubeObjects.cidrs(List.of("10.244.1.0/24", "10.244.8.0/24", "fd00:0:0:1::/64")))
         .map(write -> ((KubeWriteRequest.PatchNode) write).patch().toString().replace('"', '\''))
         .orElse("");
   }
