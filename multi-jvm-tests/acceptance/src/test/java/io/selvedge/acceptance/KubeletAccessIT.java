@@ -66,7 +66,8 @@ class KubeletAccessIT {
     var warnings =
         new String[] {"dials edge1, edge2 outside", TAINT, "192.168.1.10 (edge1, edge2)"};
     eventually(() -> assertThat(doctor()).contains(warnings).contains("selvedge invite edge3"));
-    assertThat(commands.selvedge("install --dry-run --registry localhost --cni none")).contains(warnings);
+    assertThat(commands.selvedge("install --dry-run --registry localhost --cni none"))
+        .contains(warnings);
 
     switchRegisteredEdge1();
     registerEdge2Again();

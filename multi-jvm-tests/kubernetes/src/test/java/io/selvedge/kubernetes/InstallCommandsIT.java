@@ -504,7 +504,7 @@ class InstallCommandsIT {
           command,
           "app.kubernetes.io/component=cloud",
           "initContainerStatuses: null, conditions: [{ type: Ready, status: 'True' }],"
- + " containerStatuses: [{ name: node, state: { running: {} } }]");
+              + " containerStatuses: [{ name: node, state: { running: {} } }]");
       kubectl(
           "patch",
           "fabric/beijing",

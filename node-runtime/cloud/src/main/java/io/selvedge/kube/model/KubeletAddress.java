@@ -36,7 +36,8 @@ public record KubeletAddress(
     List<JsonNode> others,
     List<JsonNode> taints,
     boolean isTunneled,
-    boolean needsTunnel, boolean hasOwnTunnel,
+    boolean needsTunnel,
+    boolean hasOwnTunnel,
     boolean hasKubelet,
     boolean isControlPlane) {
   /** The name of the check in {@code install} and {@code doctor}. */
@@ -60,12 +61,13 @@ public record KubeletAddress(
       }
     }
     var cidrs = new ArrayList<>(KubeObjects.texts(node.at("/spec/podCIDRs")));
-    cidrs.addAll(List.of(KubeObjects.annotation(node, NodeManifestParser.SUBNETS).split(" *, *", -1)));
+    cidrs.addAll(
+        List.of(KubeObjects.annotation(node, NodeManifestParser.SUBNETS).split(" *, *", -1)));
     var gateways = KubeObjects.cidrs(cidrs).stream().map(Cidr::gateway).toList();
     var labels = KubeObjects.labels(node);
     var version = node.at("/status/nodeInfo/kubeletVersion").asText();
     boolean hasOwnTunnel = version.matches(".*(kubeedge|k3s).*");
-boolean isEdge = labels.has(NodeManifestParser.EDGE);
+    boolean isEdge = labels.has(NodeManifestParser.EDGE);
     return new KubeletAddress(
         KubeObjects.name(node),
         internal,
@@ -74,7 +76,8 @@ boolean isEdge = labels.has(NodeManifestParser.EDGE);
         isEdge && !internal.isEmpty() && gateways.containsAll(internal),
         isEdge
             && labels.path(CloudToEdgeAccessSettings.LABEL).asText("true").equals("true")
-            && !hasOwnTunnel, hasOwnTunnel,
+            && !hasOwnTunnel,
+        hasOwnTunnel,
         !version.isEmpty(),
         KubeObjects.isControlPlane(node));
   }
@@ -84,13 +87,11 @@ boolean isEdge = labels.has(NodeManifestParser.EDGE);
    * taint. An InternalIP is replaced only on a tainted Node, because a kubelet without the flag
    * would restore it.
    */
-  public Optional<KubeWriteRequest> nextWrite(
-      String resourceVersion, Collection<Cidr> podCidrs) {
+  public Optional<KubeWriteRequest> nextWrite(String resourceVersion, Collection<Cidr> podCidrs) {
     var gateways = podCidrs.stream().map(Cidr::gateway).toList();
     boolean isSet = hasOwnTunnel || (!internal.isEmpty() && gateways.containsAll(internal));
     // With the flag, a kubelet whose Node already exists reports only its host name.
-    boolean isLeftToOperator =
-        !isSet && internal.isEmpty() && !others.isEmpty();
+    boolean isLeftToOperator = !isSet && internal.isEmpty() && !others.isEmpty();
     if (gateways.isEmpty() || !(isTainted() || isLeftToOperator)) {
       return Optional.empty();
     }

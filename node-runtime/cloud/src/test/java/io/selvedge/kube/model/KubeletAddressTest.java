@@ -32,19 +32,21 @@ class KubeletAddressTest {
   @Test
   void addsAMissingAddressWithoutTheTaint() {
     assertThat(nextPatch(edge("edge1"))).isEqualTo(GATEWAYS);
-    }
+  }
 
   @Test
   void removesOnlyTheTaintOfAnEdgeWithItsOwnTunnel() {
     var node = edge("edge1", LAN);
     node.withObject("/status/nodeInfo").put("kubeletVersion", "v1.32.10-kubeedge-v1.23.1");
-    assertThat(nextPatch(tainted(node))).contains("'taints':[{'key':'own'}]").doesNotContain("status");
+    assertThat(nextPatch(tainted(node)))
+        .contains("'taints':[{'key':'own'}]")
+        .doesNotContain("status");
   }
 
   @Test
   void leavesTheAddressesThatAKubeletMaintains() {
     assertThat(nextPatch(edge("edge1", LAN))).isEmpty();
-assertThat(nextPatch(edge("edge1", "10.244.9.10"))).as("a LAN in the pod range").isEmpty();
+    assertThat(nextPatch(edge("edge1", "10.244.9.10"))).as("a LAN in the pod range").isEmpty();
     assertThat(nextPatch(edge("edge1", "10.244.1.1"))).as("--node-ip of one family").isEmpty();
     assertThat(nextPatch(edge("edge1").without("status"))).as("no kubelet yet").isEmpty();
   }
@@ -119,8 +121,7 @@ assertThat(nextPatch(edge("edge1", "10.244.9.10"))).as("a LAN in the pod range")
   private static String nextPatch(ObjectNode node) {
     return KubeletAddress.of(node)
         .nextWrite(
-            "7",
-            KubeObjects.cidrs(List.of("10.244.1.0/24", "10.244.8.0/24", "fd00:0:0:1::/64")))
+            "7", KubeObjects.cidrs(List.of("10.244.1.0/24", "10.244.8.0/24", "fd00:0:0:1::/64")))
         .map(write -> ((KubeWriteRequest.PatchNode) write).patch().toString().replace('"', '\''))
         .orElse("");
   }
