@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -50,6 +51,7 @@ class OperatorIT {
   @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final String CLOUD_TAINT = "node.cloudprovider.kubernetes.io/uninitialized";
 
   private final ControlPlane kubernetes = KUBERNETES.get();
   private final KubernetesClient admin =
@@ -107,6 +109,9 @@ class OperatorIT {
       checkArgumentChangeRestartsOnlyItsNode();
       checkNodeSettingsReachOnlySelectedNodesAndOnlyIfValid();
       checkSwitchBetweenDaemonSetAndBarePods();
+      checkEdgeWithSystemdGetsNoPod();
+      checkTaintedEdgeGetsItsGatewayAddress();
+      checkPolicyLimitsWritesToNodes();
       checkLoopFixesDriftAndThenIdles();
       checkCleanupRemovesOnlyOwnFields();
       checkMirrorPodsAreRejectedAndIgnored();
@@ -164,6 +169,8 @@ class OperatorIT {
       assertThat(new NodeMetadataCleanup(api).run()).isEqualTo(4);
     }
     assertThat(get("nodes", "{..annotations.fabedge\\.io/subnets}")).isEqualTo("10.245.8.0/24");
+    assertThat(get("node/edge2", "{..addresses[*].address}")).isEqualTo("till");
+    assertThat(get("node/edge1", "{..addresses[*].address}")).isEqualTo("192.168.1.10 till");
     assertThat(get("node/worker9", "{.status.conditions[*].type}")).isEqualTo("Ready");
   }
 
@@ -289,6 +296,71 @@ class OperatorIT {
     assertThat(get("configmap/operator", "{.data.notes}")).doesNotContain("KubeEdge");
     patchWorkloads("edges: DaemonSet");
     settle(() -> owners().endsWith("edge1=[DaemonSet], edge2=[DaemonSet], edge3=[DaemonSet]}"));
+  }
+
+  private void checkEdgeWithSystemdGetsNoPod() throws IOException {
+    for (var placement : List.of("Pods", "DaemonSet")) {
+      patchWorkloads("edges: " + placement);
+      var owner = placement.equals("Pods") ? "Fabric" : placement;
+      settle(() -> owners().endsWith("edge1=[%1$s], edge2=[%1$s], edge3=[%1$s]}".formatted(owner)));
+      kubernetes.kubectl("label", "node/edge3", "selvedge.io/agent=systemd");
+      settle(() ->
+          !owners().contains("edge3")
+              && get("configmap/operator", "{.data.state}").startsWith("4 of 4 nodes updated"));
+      kubernetes.kubectl("label", "node/edge3", "selvedge.io/agent-");
+      settle(() -> owners().contains("edge3"));
+    }
+  }
+
+  private void checkTaintedEdgeGetsItsGatewayAddress() throws IOException {
+    for (var node : List.of("cloud2", "edge1", "edge2")) {
+      kubernetes.kubectl(
+          "patch",
+          "node/" + node,
+          "--subresource=status",
+          "--type=merge",
+          "-p",
+          "status: { addresses: [{ type: InternalIP, address: 192.168.1.10 }, { type: Hostname,"
+              + " address: till }] }");
+    }
+    kubernetes.kubectl(
+        "taint", "node", "cloud2", "edge2", CLOUD_TAINT + "=true:NoSchedule", "own=:NoSchedule");
+    settle(() -> !get("node/edge2", "{.spec.taints}").contains(CLOUD_TAINT));
+    assertThat(get("node/edge2", "{.spec.taints[*].key}")).contains("own");
+    assertThat(get("node/edge2", "{..addresses[*].address}")).isEqualTo("10.245.2.1 till");
+    assertThat(get("node/edge1", "{..addresses[*].address}")).isEqualTo("192.168.1.10 till");
+    assertThat(get("node/cloud2", "{..addresses[*].address} {.spec.taints}"))
+        .contains("192.168.1.10", CLOUD_TAINT);
+  }
+
+  private void checkPolicyLimitsWritesToNodes() throws IOException {
+    var address =
+        "status: { addresses: [{ type: InternalIP, address: 10.0.0.9 }, { type: Hostname, address:"
+            + " %s }] }";
+    var label = "metadata: { labels: { node-role.kubernetes.io/edge: '' } }";
+    assertRejected("cloud2", address.formatted("till"), "InternalIPs of an edge");
+    assertRejected("edge2", address.formatted("other"), "InternalIPs of an edge");
+    assertRejected("cloud2", label + "\nstatus: {}", "metadata");
+    assertRejected("edge2", "metadata: { labels: { a: b } }", "metadata");
+    assertRejected("edge2", "metadata: { annotations: { a: b } }", "metadata");
+    assertRejected("edge2", "spec: { taints: null }", "only remove the taint");
+    assertRejected("edge2", "spec: { unschedulable: true }", "only remove the taint");
+    assertRejected("edge2", "spec: { providerID: other }", "only remove the taint");
+    var taints = admin.nodes().withName("cloud2").get().getSpec().getTaints();
+    var all = "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
+    assertRejected("edge2", all, "only remove the taint");
+    taints.removeIf(taint -> taint.getKey().equals(CLOUD_TAINT));
+    var others =
+        "spec: { taints: %s }".formatted(KubeApiClient.JSON.valueToTree(taints).toString());
+    assertRejected("cloud2", others, "only remove the taint");
+  }
+
+  private void assertRejected(String node, String patch, String reason) throws IOException {
+    var json = admin.getKubernetesSerialization().unmarshal(patch, JsonNode.class);
+    try (var api = new KubeResourceClient(access)) {
+      assertThatThrownBy(() -> api.write(new KubeWriteRequest.PatchNode(node, json)))
+          .hasMessageContainingAll("selvedge-node-writes", reason);
+    }
   }
 
   private void checkLoopRecordsRollout() throws IOException {
