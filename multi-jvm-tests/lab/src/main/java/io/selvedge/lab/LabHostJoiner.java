@@ -5,6 +5,7 @@ package io.selvedge.lab;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,6 +17,8 @@ import java.util.List;
 record LabHostJoiner(LabPaths paths, String authority, String name) {
   private static final String MAIN = "io.selvedge.cli.Selvedge";
   private static final String JOIN_PREFIX = "selvedge join ";
+  private static final String UNREACHABLE = "cannot reach a cloud node";
+  private static final int ATTEMPTS = 10;
 
   /**
    * Invites and joins the host, and returns the first line of the output of {@code selvedge join}.
@@ -60,6 +63,11 @@ record LabHostJoiner(LabPaths paths, String authority, String name) {
 
   private String runJoin(List<String> command, String invitation) {
     var joined = ProcessRunner.run(command, invitation);
+    // The cloud node and the host's network may still be starting. The command resumes the join.
+    for (int attempt = 1; attempt < ATTEMPTS && joined.err().contains(UNREACHABLE); attempt++) {
+      Await.sleep(Duration.ofSeconds(2));
+      joined = ProcessRunner.run(command, invitation);
+    }
     if (joined.code() != 0) {
       throw new LabException(
           "%s failed to join: %s".formatted(name, (joined.err() + joined.out()).strip()));
