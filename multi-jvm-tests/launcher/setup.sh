@@ -215,6 +215,7 @@ set_up_lab() {
     " soak "*) packages+=(gnuplot-nox) ;;
     " bench failover "*) packages+=("${kubelet_packages[@]}" openssl postgresql) ;;
     " bench dns "*) packages+=(dnsperf knot unbound) ;;
+    " bench weak-links "*) packages+=(iperf3) ;;
     " bench throughput "*) packages+=(ethtool iperf3 nebula strongswan-swanctl) ;;
   esac
   set_up_as_root "${packages[@]}"

@@ -151,6 +151,9 @@ public record HostNetworkSettings(
    */
   public static final String OVERLAY_DEVICE = "tunl-selvedge";
 
+  /** The IFB device in which tunnel traffic waits if the uplink has a rate. */
+  public static final String SHAPER_DEVICE = "ifb-selvedge";
+
   /** The UDP port of the overlay, which IANA has assigned to VXLAN-GPE. */
   public static final int OVERLAY_PORT = 4790;
 

@@ -7,6 +7,7 @@ import akka.actor.typed.Behavior;
 import io.selvedge.driver.CommandRunner;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.hostport.HostPortRestorer;
+import io.selvedge.driver.icmp.IcmpEchoRequestFormat;
 import io.selvedge.driver.icmp.SocketPinger;
 import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.NetlinkChangeMonitor;
@@ -65,6 +66,7 @@ import io.selvedge.node.uplinks.UplinkController;
 import io.selvedge.node.uplinks.UplinksActor;
 import io.selvedge.paths.RemoteClusterProbeKind;
 import io.selvedge.plan.HostNetworkSettings;
+import io.selvedge.plan.KernelIpResource;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.replication.trust.TrustedFabricView;
 import java.nio.file.Path;
@@ -154,6 +156,10 @@ record NodeWiring(
     stages.add(HostReconcileStage.dependent("ipsec", relay, NodeNetworkPlan::relay));
     relay.onReconnect(suspectDrift);
     stages.addAll(daemons.onDemandStages(suspectDrift));
+    if (uplinks != null) {
+      var shaping = uplinks.shaping();
+      stages.add(HostReconcileStage.dependent("shaping", shaping.driver(), shaping::desired));
+    }
     return HostReconcileActor.create(
         new HostNetworkReconciler(
             stages,
@@ -221,7 +227,14 @@ record NodeWiring(
             source,
             tos,
             use,
-            probes.counting(Purpose.PATH, listener),
+            probes.counting(
+                Purpose.PATH,
+                uplinks == null || tos == KernelIpResource.RELAY_PROBE_TOS
+                    ? listener
+                    : listener.andThen(
+                        uplinks
+                            .shaping()
+                            .listener(new IcmpEchoRequestFormat(source, tos, 0, false)))),
             rate);
   }
 

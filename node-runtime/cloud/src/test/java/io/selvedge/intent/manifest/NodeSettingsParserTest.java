@@ -19,6 +19,8 @@ class NodeSettingsParserTest {
         "{ settings: { ipsec.backend: userspace, dns: { ttl: 10 seconds, enabled: false } } }",
         "{ settings: { uplinks: [{ device: wwan0, budget: 5000000000 }, { device: a, budget: 2 GiB"
             + " }] } }",
+        "{ settings: { uplink-rate: auto, uplinks: [{ device: a, rate: 9.5 Mbit/s }] } }",
+        "{ settings: { uplink-rate: 64kbit, uplinks: [{ device: a, rate: off }] } }",
         "{ nodeSelector: { selvedge.io/site: a }, settings: { authority.removal-limit: 0.5 } }",
         "{ nodeSelector: { node-role.kubernetes.io/edge: '' }, settings: {} }",
         "{ settings: { reconcile.backoff-max: 5m } }, { settings: { reconcile.backoff-min: 1m } }"
@@ -37,6 +39,9 @@ class NodeSettingsParserTest {
           { settings: { ipsec: { charon: /bin/sh } } }       | [0].settings | ipsec.charon is not a setting
           { settings: { intent.folder: /tmp } }              | [0].settings | intent.folder is not a setting
           { settings: { uplinks: [{ device: a, price: 1 }] } } | [0].settings | unknown field 'price'
+          { settings: { uplink-rate: 10 } }                  | [0].settings | uplink-rate must be off, auto or a rate
+          { settings: { uplinks: [{ device: a, rate: 1MB }] } } | [0].settings | entry for a: rate must be
+          { settings: { uplink-rate: 1kbit } }               | [0].settings | from 64kbit
           { settings: { lan.announce: maybe } }              | [0].settings | lan.announce
           { settings: { dns.rate: 5 } }                      | [0].settings | rate
           { settings: { cni.bridge: "a; flush ruleset" } }   | [0].settings | must be an interface name

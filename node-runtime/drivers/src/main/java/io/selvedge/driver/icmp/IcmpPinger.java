@@ -69,7 +69,7 @@ public interface IcmpPinger extends Executor {
     void onEcho(EchoResult echo);
 
     /** Called after the last result, or with the reason why the series could not be sent. */
-    void onEnd(@Nullable IOException failure);
+    default void onEnd(@Nullable IOException failure) {}
   }
 
   /**

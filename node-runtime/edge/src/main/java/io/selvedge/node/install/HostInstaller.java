@@ -8,6 +8,7 @@ import io.selvedge.driver.HostConfigDriver;
 import io.selvedge.driver.cni.CniDriver;
 import io.selvedge.driver.ip.IpCommandDriver;
 import io.selvedge.driver.ip.ProbePodNamespace;
+import io.selvedge.driver.ip.TrafficShaper;
 import io.selvedge.driver.ip.TunnelRouteDriver;
 import io.selvedge.driver.ipsec.CharonSettings;
 import io.selvedge.driver.ipsec.CharonSupervisor;
@@ -79,6 +80,7 @@ public final class HostInstaller {
   public static void remove(NodeSettings settings) throws IOException {
     var host = CommandRunner.HOST;
     var data = settings.dataDir();
+    clear(new TrafficShaper(host));
     for (var daemon : CharonSettings.all(data, settings.charon())) {
       new CharonSupervisor(daemon, EspBackend.AUTO).remove();
     }

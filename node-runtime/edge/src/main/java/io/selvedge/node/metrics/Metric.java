@@ -62,6 +62,7 @@ enum Metric {
       "Bytes transferred over a metered uplink in the current monthly period",
       "device"),
   UPLINK_BUDGET_BYTES(Type.GAUGE, "Monthly data budget of a metered uplink, in bytes", "device"),
+  UPLINK_RATE_BYTES(Type.GAUGE, "Bytes per second to which the active uplink is shaped, or 0"),
   PROBES_TOTAL(
       Type.COUNTER,
       "Number of path probes and pod-to-pod health probes, by result",

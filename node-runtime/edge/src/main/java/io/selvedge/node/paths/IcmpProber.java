@@ -161,6 +161,23 @@ public final class IcmpProber implements Prober {
 
     /** Reports that a probe to the address timed out. Its reply may still be reported. */
     default void missed(IpAddress address) {}
+
+    /** Returns a listener that passes each result to this listener, and then to another. */
+    default Listener andThen(Listener next) {
+      return new Listener() {
+        @Override
+        public void answered(IpAddress address, double millis) {
+          Listener.this.answered(address, millis);
+          next.answered(address, millis);
+        }
+
+        @Override
+        public void missed(IpAddress address) {
+          Listener.this.missed(address);
+          next.missed(address);
+        }
+      };
+    }
   }
 
   /**

@@ -278,7 +278,7 @@ public record NodeSettings(
   public Set<String> managedDevices() {
     var devices = new HashSet<>(HostNetworkSettings.TUNNEL_DEVICES);
     devices.addAll(List.of(ownDevice, cniBridge, HostNetworkSettings.OWN_DEVICE_WITH_CALICO));
-    devices.add(HostNetworkSettings.OVERLAY_DEVICE);
+    devices.addAll(List.of(HostNetworkSettings.OVERLAY_DEVICE, HostNetworkSettings.SHAPER_DEVICE));
     return Set.copyOf(devices);
   }
 

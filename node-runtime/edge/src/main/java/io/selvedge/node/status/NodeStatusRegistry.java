@@ -44,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -61,6 +62,7 @@ public final class NodeStatusRegistry {
   private final AtomicReference<Map<String, Map<ConnectorEndpoint, String>>> connectorFailures =
       new AtomicReference<>(Map.of());
   private final AtomicReference<Consumer<IpAddress>> peerPackets = new AtomicReference<>(_ -> {});
+  private final AtomicLong uplinkRate = new AtomicLong();
   private final AtomicBoolean gossipRequested = new AtomicBoolean();
   private volatile Callable<byte[]> supportBundle =
       () -> {
@@ -298,6 +300,11 @@ public final class NodeStatusRegistry {
   /** Returns the state of the configured uplinks, in order of preference. */
   public List<UplinkInterfaceState> uplinks() {
     return uplinks;
+  }
+
+  /** Returns the bits per second to which the active uplink is shaped, or 0. */
+  public AtomicLong uplinkRate() {
+    return uplinkRate;
   }
 
   public void publish(List<UplinkInterfaceState> snapshot) {

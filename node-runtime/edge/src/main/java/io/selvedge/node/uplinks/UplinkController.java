@@ -14,6 +14,7 @@ import io.selvedge.node.replication.HostAddressRescanSchedule;
 import io.selvedge.node.replication.UnderlayAddressReader;
 import io.selvedge.node.settings.NodeSettings;
 import io.selvedge.node.settings.UplinkSettings;
+import io.selvedge.node.settings.UplinkSettings.ConfiguredUplink;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.status.UplinkInterfaceState;
@@ -40,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -75,6 +77,7 @@ public final class UplinkController implements AutoCloseable {
   private final Map<Uplink, IkeProber> ikeProbers = new HashMap<>();
   private final Map<Uplink, Integer> exhaustedRounds = new HashMap<>();
   private final Nat64Discovery nat64Discovery = new Nat64Discovery();
+  private final UplinkShapingController shaping;
   private @Nullable UplinkSelector selector;
   private List<Uplink> present = List.of();
   private UnderlayPrefixesAndRoutes localNetwork = UnderlayPrefixesAndRoutes.UNKNOWN;
@@ -97,6 +100,7 @@ public final class UplinkController implements AutoCloseable {
     this.scanSchedule = new HostAddressRescanSchedule(changes);
     this.statusRegistry = statusRegistry;
     this.activity = activity;
+    this.shaping = new UplinkShapingController(this, statusRegistry);
     this.choiceFile = node.dataDir().resolve("uplink");
     for (var each : settings.configured()) {
       if (each.budget() != null) {
@@ -160,6 +164,28 @@ public final class UplinkController implements AutoCloseable {
         && scanSchedule.isUpToDate();
   }
 
+  public UplinkShapingController shaping() {
+    return shaping;
+  }
+
+  /** Returns the settings of the selected uplink. Its device is empty if there is none. */
+  synchronized ConfiguredUplink active() {
+    var chosen = selector().chosen();
+    var device = chosen == null ? "" : chosen.device();
+    return settings.configured().stream()
+        .filter(each -> each.device().equals(device))
+        .findFirst()
+        .orElse(new ConfiguredUplink(device, 0, null, settings.rate()));
+  }
+
+  /** Returns the host's routes, except for those through a router on the selected uplink. */
+  synchronized UnderlayPrefixesAndRoutes otherRoutes() {
+    var device = active().device();
+    var routers = new TreeMap<>(localNetwork.routers());
+    routers.values().removeIf(router -> router.device().equals(device));
+    return new UnderlayPrefixesAndRoutes(localNetwork.prefixes(), routers);
+  }
+
   /** Registers a listener that runs, on any thread, when {@link #isIdle} may have changed. */
   void onChange(Runnable listener) {
     statusRegistry.onChange("uplinks", listener);
@@ -188,7 +214,7 @@ public final class UplinkController implements AutoCloseable {
     try {
       if (scanSchedule.isDue(MonotonicClock.nowMillis())) {
         var all = host.uplinks();
-        localNetwork = all.size() > 1 ? host.prefixes() : UnderlayPrefixesAndRoutes.UNKNOWN;
+        localNetwork = host.prefixes();
         present =
             isManaged()
                 ? settings.configured().stream()

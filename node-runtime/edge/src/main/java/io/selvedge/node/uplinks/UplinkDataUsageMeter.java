@@ -3,6 +3,7 @@
 package io.selvedge.node.uplinks;
 
 import io.selvedge.disk.AtomicFile;
+import io.selvedge.driver.ip.DeviceCounters;
 import io.selvedge.file.BoundedFileReader;
 import io.selvedge.paths.MeteredUplinkBudget;
 import io.selvedge.paths.MeteredUplinkBudget.CounterReading;
@@ -22,16 +23,7 @@ import org.jspecify.annotations.Nullable;
  * and reboots. Not thread-safe.
  */
 final class UplinkDataUsageMeter {
-  private static final Path COUNTERS = Path.of("/proc/net/dev");
   private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
-
-  /**
-   * The index of the received-bytes field in a line of /proc/net/dev, counted after the interface
-   * name.
-   */
-  private static final int RECEIVED = 0;
-
-  private static final int SENT = 8;
 
   /**
    * The approximate maximum number of writes to the usage file per month. The file is written each
@@ -113,14 +105,11 @@ final class UplinkDataUsageMeter {
 
   private @Nullable CounterReading reading() throws IOException {
     var link = NetworkInterface.getByName(device);
-    for (var line : Files.readAllLines(COUNTERS)) {
-      if (link != null && line.stripLeading().startsWith(device + ":")) {
-        var field = line.substring(line.indexOf(':') + 1).strip().split(" +", -1);
-        return new CounterReading(
+    var counters = DeviceCounters.read().get(device);
+    return link == null || counters == null
+        ? null
+        : new CounterReading(
             Files.readString(BOOT).strip() + "/" + link.getIndex(),
-            Long.parseLong(field[RECEIVED]) + Long.parseLong(field[SENT]));
-      }
-    }
-    return null;
+            counters.receivedBytes() + counters.sentBytes());
   }
 }
