@@ -4,6 +4,7 @@ package io.selvedge.paths;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.ToLongFunction;
 
 /**
  * Estimates the rate that an uplink passes without a queue, from the round-trip times of probes.
@@ -25,35 +26,38 @@ public final class UplinkRateEstimator {
   /** The added delay that counts towards {@link #hasBufferbloat}. */
   private static final int BUFFERBLOAT_MILLIS = 50;
 
-  private static final int BASELINE_SAMPLES = 15;
   private static final int RATE_WINDOW_MILLIS = 700;
 
-  /** The number of the consecutive cut that tests the lowest rate. */
-  private static final int LAST_CUT = 5;
+  private static final int MAX_CUTS = 4;
+  private static final int FIRST_TRIAL_MILLIS = 10_000;
 
   /**
    * A probe reply.
    *
    * @param at the time of its arrival, on a monotonic clock
    * @param sentBits a counter of the traffic that has left through the uplink
-   * @param receivedBits a counter of the traffic that has arrived
+   * @param receivedBits a counter of the traffic that has arrived, which may include the LAN
    */
-  public record Sample(long at, double roundTrip, long sentBits, long receivedBits) {}
+  public record Sample(
+      long at, double roundTrip, long sentBits, long sentPackets, long receivedBits) {}
 
   private final boolean applied;
   private final Deque<Sample> recent = new ArrayDeque<>();
 
-  /** The latest round-trip times of the unloaded link. */
-  private final Deque<Double> baseline = new ArrayDeque<>();
+  /** The round-trip time without a queue. It falls at once, and rises slowly. */
+  private double baseline = Double.MAX_VALUE;
 
+  private double jitter;
+  private double lastChange;
   private double rate = MAX_RATE;
   private boolean active;
   private long lateSince = Long.MAX_VALUE;
   private long congestedAt;
-  private long baselineAt;
   private long nextCutAt;
   private int cuts;
-  private double rateBeforeCuts;
+  private double sentBeforeCuts;
+  private double idleThreshold;
+  private long trialMillis = FIRST_TRIAL_MILLIS;
   private double peakDelay;
   private double sentWithoutDelay;
   private long bloatedMillis;
@@ -79,58 +83,83 @@ public final class UplinkRateEstimator {
 
   /** Forgets the delay of the unloaded link, because the next samples are for another target. */
   public void clearBaseline() {
-    baseline.clear();
+    baseline = Double.MAX_VALUE;
+    idleThreshold = 0;
+    trialMillis = FIRST_TRIAL_MILLIS;
   }
 
   public void add(Sample sample) {
     long now = sample.at();
-    long elapsed = recent.isEmpty() ? 0 : Math.min(now - recent.getLast().at(), 2_000);
+    var previous = recent.isEmpty() ? sample : recent.getLast();
+    long elapsed = Math.min(now - previous.at(), 2_000);
     recent.add(sample);
     while (recent.size() > 2 && now - recent.getFirst().at() > RATE_WINDOW_MILLIS) {
       recent.remove();
     }
-    var first = recent.getFirst();
-    double seconds = Math.max(1, now - first.at()) / 1e3;
-    double sent = (sample.sentBits() - first.sentBits()) / seconds;
-    // A download raises the delay too, and would suffer if its acknowledgements were limited.
+    double sent = perSecond(Sample::sentBits);
+    // A download raises the delay too, and would suffer if its acknowledgements were limited. They
+    // need at most a tenth of its rate, and 300 bytes each.
     double floor =
-        Math.max(MIN_RATE, (sample.receivedBits() - first.receivedBits()) / seconds / 10);
+        Math.max(
+            MIN_RATE,
+            Math.min(perSecond(Sample::receivedBits) / 10, perSecond(Sample::sentPackets) * 2_400));
     boolean loaded = sent > 1.5 * floor;
-    boolean saturated = sent > 0.75 * rate;
-    if ((!loaded && cuts == 0) || baseline.size() < 4) {
-      addToBaseline(sample);
+    double roundTrip = sample.roundTrip();
+    baseline = Math.min(baseline, roundTrip);
+    double threshold = baseline + Math.max(MIN_MARGIN_MILLIS, 9 * jitter);
+    double delay = roundTrip - threshold;
+    boolean hasNoOwnQueue = delay <= 0 || (!loaded && cuts == 0);
+    if (hasNoOwnQueue) {
+      baseline += (roundTrip - baseline) / (loaded ? 16 : 3);
     }
-    double delay = sample.roundTrip() - threshold();
-    active = saturated || (loaded && delay > 0);
-    if (delay <= 0) {
-      lateSince = Long.MAX_VALUE;
-      cuts = 0;
-      sentWithoutDelay += (sent - sentWithoutDelay) / 16;
-      if (now - baselineAt > 5_000) { // The delay of a link also drifts under endless load.
-        addToBaseline(sample);
-      }
-      if (saturated) {
-        // The growth starts slowly near the rate of the last cut, and reaches tenfold after 6 s.
-        // It is slower on a long path, which shows an excess later.
-        double growth =
-            Math.min(1, Math.pow((now - congestedAt) / 5_000.0, 2))
-                * 350
-                / (sample.roundTrip() + CONFIRM_MILLIS);
-        rate = Math.min(MAX_RATE, rate * Math.exp(growth * Math.min(elapsed, 300) / 1e3));
-      }
-    } else {
+    if (hasNoOwnQueue || applied) {
+      // Only a reversal counts as jitter. A queue grows and shrinks steadily.
+      double change = roundTrip - previous.roundTrip();
+      double reversal =
+          change * lastChange < 0 ? Math.min(Math.abs(change), Math.abs(lastChange)) : 0;
+      jitter += (Math.min(reversal, 8 * jitter + 50) - jitter) / 24;
+      lastChange = change;
+    }
+    active = sent > 0.75 * rate || (loaded && delay > 0);
+    if (elapsed > 0 && sent < MIN_RATE && cuts == 0) {
+      idleThreshold = threshold;
+    }
+    if (delay > 0) {
       lateSince = Math.min(lateSince, now);
       if (now - lateSince >= CONFIRM_MILLIS && (loaded || cuts > 0)) {
         congestedAt = now;
         if (applied) {
           onCongestion(sample, delay, loaded ? Math.min(rate, sent) : rate, floor);
-        } else if (delay > BUFFERBLOAT_MILLIS && sent > 2 * sentWithoutDelay) {
+        } else if (delay > BUFFERBLOAT_MILLIS && sent > 1.2 * sentWithoutDelay) {
           bloatedMillis += elapsed;
         }
       }
+      return;
     }
+    lateSince = Long.MAX_VALUE;
+    cuts = 0;
+    sentWithoutDelay += (sent - sentWithoutDelay) / 16;
     if (now - congestedAt > 3_600_000) {
       bloatedMillis = 0;
+    }
+    if (applied && loaded && roundTrip > idleThreshold && now - congestedAt > trialMillis) {
+      // A baseline that was measured under load may include a queue, which a lower rate drains.
+      rate = 0.75 * Math.min(rate, sent);
+      sentBeforeCuts = 0;
+      congestedAt = now;
+      trialMillis = Math.min(2 * trialMillis, 600_000);
+    } else if (active) {
+      // The growth starts slowly near the rate of the last cut, and reaches tenfold after 6 s. It
+      // is
+      // slower on a long path, which shows an excess later.
+      double growth =
+          rate < 0.7 * sentBeforeCuts ? 1 : Math.min(1, Math.pow((now - congestedAt) / 5e3, 2));
+      rate =
+          Math.min(
+              MAX_RATE,
+              rate
+                  * Math.exp(
+                      0.35 * growth * Math.min(elapsed, 300) / (roundTrip + CONFIRM_MILLIS)));
     }
   }
 
@@ -141,38 +170,24 @@ public final class UplinkRateEstimator {
       return;
     }
     if (cuts == 0) {
-      rateBeforeCuts = rate;
+      sentBeforeCuts = sent;
       rate = Math.max(floor, sent * Math.max(0.5, 0.88 - delay / 1_000));
       cuts++;
     } else if (delay > peakDelay - MIN_MARGIN_MILLIS) {
-      rate = ++cuts < LAST_CUT ? Math.max(floor, sent / 2) : floor;
-    }
-    if (cuts > LAST_CUT) { // Even the lowest rate has not helped, so the delay is the path's own.
-      rate = rateBeforeCuts;
-      cuts = 0;
-      clearBaseline();
+      rate = Math.max(floor, sent / 2);
+      if (++cuts > MAX_CUTS) { // The cuts have not helped, so the delay has another cause.
+        rate = sentBeforeCuts;
+        cuts = 0;
+        clearBaseline();
+      }
     }
     peakDelay = delay;
     nextCutAt = sample.at() + (long) sample.roundTrip() + CONFIRM_MILLIS;
   }
 
-  /** Returns the longest round-trip time that indicates no queue. */
-  private double threshold() {
-    var sorted = baseline.stream().sorted().toList();
-    double lowest = sorted.getFirst();
-    double median = sorted.get(sorted.size() / 2);
-    if (recent.stream().allMatch(each -> each.roundTrip() < lowest - MIN_MARGIN_MILLIS)) {
-      clearBaseline(); // The path has become shorter.
-    }
-    // Under load, the jitter of a link that keeps packets in order is always near its maximum.
-    return median + Math.max(MIN_MARGIN_MILLIS, 2 * (median - lowest));
-  }
-
-  private void addToBaseline(Sample sample) {
-    baselineAt = sample.at();
-    baseline.add(sample.roundTrip());
-    if (baseline.size() > BASELINE_SAMPLES) {
-      baseline.remove();
-    }
+  private double perSecond(ToLongFunction<Sample> counter) {
+    return 1e3
+        * (counter.applyAsLong(recent.getLast()) - counter.applyAsLong(recent.getFirst()))
+        / Math.max(1, recent.getLast().at() - recent.getFirst().at());
   }
 }

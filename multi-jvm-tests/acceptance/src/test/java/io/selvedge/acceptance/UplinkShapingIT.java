@@ -84,7 +84,15 @@ class UplinkShapingIT {
     daemon.destroyForcibly();
     until("the daemon is replaced", () -> fabric.isReplaced(daemon, "edge1", "charon"));
     until("the new device has its filter", this::isRedirected);
-    fabric.awaitStable();
+    until(
+        "the till reaches the cloud",
+        () ->
+            fabric
+                    .lab()
+                    .netns("till")
+                    .run("ping", "-c1", "-W1", fabric.lab().podAddress("cloud1-a"))
+                    .code()
+                == 0);
     assertShaped("cloud1-a", UplinkLabActions.TCP);
   }
 

@@ -2,14 +2,12 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab;
 
-import com.fasterxml.jackson.jr.ob.JSON;
 import io.selvedge.sim.link.LinkProfile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 
@@ -18,6 +16,10 @@ public record UplinkLabActions(Lab lab) {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int PINGS_PER_SECOND = 10;
   private static final Pattern ROUND_TRIP = Pattern.compile("time=([\\d.]+)");
+
+  /** With parallel streams, the JSON of iperf3 has duplicate keys, which the parser rejects. */
+  private static final Pattern RECEIVED =
+      Pattern.compile("(?s)sum_received.*?bits_per_second\\W+([\\d.]+)");
 
   /** The options of iperf3 for four TCP uploads, with the default congestion control of Linux. */
   public static final String TCP = "--parallel 4 --congestion cubic";
@@ -95,10 +97,9 @@ public record UplinkLabActions(Lab lab) {
       var command =
           "iperf3 --json --time %d --client %s %s".formatted(seconds, lab.podAddress(to), options);
       var output = run("camera", command, seconds);
-      if (JSON.std.mapFrom(output).get("end") instanceof Map<?, ?> end
-          && end.get("sum_received") instanceof Map<?, ?> sum
-          && sum.get("bits_per_second") instanceof Number rate) {
-        return new Upload(rate.doubleValue(), pings.join());
+      var rate = RECEIVED.matcher(output);
+      if (rate.find()) {
+        return new Upload(Double.parseDouble(rate.group(1)), pings.join());
       }
       throw new IOException("unexpected iperf3 output: " + output);
     } finally {

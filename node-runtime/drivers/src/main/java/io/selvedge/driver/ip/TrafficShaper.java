@@ -45,11 +45,8 @@ public final class TrafficShaper implements HostConfigDriver<TrafficShaper.Scrip
   public static final List<String> DEVICES =
       List.of(SHAPER_DEVICE, RELAY_DEVICE, DIRECT_DEVICE, END_TO_END_DEVICE);
 
-  /** The bytes that ESP in UDP, IPv6 and Ethernet add to a packet. */
-  public static final int OVERHEAD = 100;
-
-  /** The same with the second layer of a relayed path. */
-  public static final int RELAYED_OVERHEAD = 165;
+  /** The bytes that a packet gains on a relayed path: two layers of ESP in UDP, and Ethernet. */
+  public static final int OVERHEAD = 150;
 
   private static final Pattern FINGERPRINT = Pattern.compile("match (\\w+)/ffffffff at 9000");
 
@@ -86,12 +83,12 @@ public final class TrafficShaper implements HostConfigDriver<TrafficShaper.Scrip
     var lines =
         new StringBuilder(
             """
-            qdisc add dev DEV root handle 1: tbf rate 1tbit burst 2000 limit 1
+            qdisc add dev DEV root handle 1: tbf rate 1tbit burst 2000 limit 1m
             qdisc add dev DEV %s
             qdisc add dev DEV parent 2:1 handle 5e1e: htb default 1100 direct_qlen 256
             %shandle 1: u32 divisor 256
             """
-                .formatted(limit(rate, RELAYED_OVERHEAD), filter));
+                .formatted(limit(rate), filter));
     for (int id = 0x1000; id <= 0x1100; id++) { // The last class is for the node itself.
       lines.append(
           """
@@ -142,14 +139,9 @@ public final class TrafficShaper implements HostConfigDriver<TrafficShaper.Scrip
     return new Script(device, lines.toString());
   }
 
-  /**
-   * Changes the rate, and keeps the queued packets. Thread-safe.
-   *
-   * @param rate the bits per second on the uplink
-   * @param overhead the bytes that each packet gains on its way there
-   */
-  public void setRate(long rate, int overhead) throws IOException {
-    tc("qdisc change dev " + SHAPER_DEVICE + " " + limit(rate, overhead));
+  /** Changes the bits per second on the uplink, and keeps the queued packets. Thread-safe. */
+  public void setRate(long rate) throws IOException {
+    tc("qdisc change dev " + SHAPER_DEVICE + " " + limit(rate));
   }
 
   @Override
@@ -214,7 +206,7 @@ public final class TrafficShaper implements HostConfigDriver<TrafficShaper.Scrip
         commands.run("", "ip", "link", "set", SHAPER_DEVICE, "up");
         if (attemptTc("qdisc add dev " + SHAPER_DEVICE + " root fq_codel").exit() == 0) {
           tc("qdisc del dev " + SHAPER_DEVICE + " root");
-          lines = lines.replaceAll("bfifo.*", "fq_codel flows 128 limit 1000 target 10ms");
+          lines = lines.replaceAll("bfifo.*", "fq_codel flows 128 limit 500 target 10ms");
         }
       }
       // The last filter matches no packet, and stores the fingerprint in the kernel.
@@ -225,9 +217,9 @@ public final class TrafficShaper implements HostConfigDriver<TrafficShaper.Scrip
   }
 
   /** The burst of 2 ms compensates for late timers. */
-  private static String limit(long rate, int overhead) {
-    return "parent 1:1 handle 2: tbf rate %dbit overhead %d burst %d limit 1"
-        .formatted(rate, overhead, 2_400 + rate / 4_000);
+  private static String limit(long rate) {
+    return "parent 1:1 handle 2: tbf rate %dbit overhead %d burst %d limit 1m"
+        .formatted(rate, OVERHEAD, 2_400 + rate / 4_000);
   }
 
   private static String filter(String verb, String device) {

@@ -134,7 +134,7 @@ class TrafficShaperNetnsIT extends HostConfigDriverContract<Script> {
       assertThat(received).isLessThan(30);
       assertThat(node.exec("tc -s qdisc show dev ifb-selvedge root")).doesNotContain("backlog 0b");
 
-      openDriver().setRate(100_000_000, TrafficShaper.OVERHEAD);
+      openDriver().setRate(100_000_000);
       for (; received < 61; received++) {
         receiver.receive(packet);
       }

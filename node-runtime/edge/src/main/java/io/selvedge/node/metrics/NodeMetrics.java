@@ -143,8 +143,6 @@ public record NodeMetrics(
     uplinks.forEach(uplink -> text.add(1, uplink.device(), EnumNames.lower(uplink.use())));
     text.family(Metric.TRAFFIC_BYTES);
     statusRegistry.traffic().get().get().forEach((source, bytes) -> text.add(bytes, source));
-    text.family(Metric.UPLINK_RATE_BYTES);
-    text.add(statusRegistry.uplinkRate().get() / Byte.SIZE);
     text.family(Metric.UPLINK_USED_BYTES);
     uplinks.forEach(uplink ->
         Stream.ofNullable(uplink.usage())
@@ -153,6 +151,8 @@ public record NodeMetrics(
     uplinks.forEach(uplink ->
         Stream.ofNullable(uplink.budget())
             .forEach(budget -> text.add(budget.bytes(), uplink.device())));
+    text.family(Metric.UPLINK_RATE_BYTES);
+    text.add(statusRegistry.uplinkRate().get() / Byte.SIZE);
   }
 
   private void host(PrometheusWriter text) {

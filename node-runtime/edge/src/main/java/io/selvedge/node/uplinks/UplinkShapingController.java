@@ -21,7 +21,6 @@ import io.selvedge.node.paths.IcmpProber;
 import io.selvedge.node.settings.UplinkSettings;
 import io.selvedge.node.status.MonotonicClock;
 import io.selvedge.node.status.NodeStatusRegistry;
-import io.selvedge.paths.PeerPath;
 import io.selvedge.paths.UplinkRateEstimator;
 import io.selvedge.plan.NodeNetworkPlan;
 import io.selvedge.plan.PeerTunnelPlan.IkeDaemon;
@@ -58,11 +57,10 @@ public final class UplinkShapingController {
   private UplinkRateEstimator estimator = new UplinkRateEstimator(false);
   private @Nullable String device;
   private long setting = UplinkSettings.NO_SHAPING;
-  private boolean hasLanPeers;
   private @Nullable IpAddress target;
   private long repliedAt;
   private long fastUntil;
-  private List<Number> applied = List.of();
+  private long applied;
 
   UplinkShapingController(UplinkController uplinks, NodeStatusRegistry status) {
     this.uplinks = uplinks;
@@ -78,10 +76,10 @@ public final class UplinkShapingController {
     var uplink = uplinks.active();
     if (!uplink.device().equals(device)) {
       estimator = new UplinkRateEstimator(uplink.rate() == UplinkSettings.AUTO);
+      applied = 0;
     }
     device = uplink.device();
     setting = uplink.rate();
-    applied = List.of(); // The pass may install the queues again.
     var remote = new HashMap<IpAddress, IkeDaemon>();
     var otherRoutes = uplinks.otherRoutes();
     var lan = new TreeSet<Cidr>();
@@ -93,24 +91,23 @@ public final class UplinkShapingController {
       }
     }
     remotePeers = remote;
-    hasLanPeers = !lan.isEmpty();
     var own = plan.ownAddress();
     var scripts = new ArrayList<Script>();
+    boolean auto = setting == UplinkSettings.AUTO;
     if (own != null && setting != UplinkSettings.NO_SHAPING) {
-      boolean auto = setting == UplinkSettings.AUTO;
       // A FIFO holds 100 ms.
       scripts.add(
           auto
               ? TrafficShaper.queues(own, UplinkRateEstimator.MAX_RATE, 128_000)
               : TrafficShaper.queues(own, setting, Math.clamp(setting / 80, 16_000, 1_000_000)));
       for (var tunnel : TrafficShaper.DEVICES.subList(1, 4)) {
-        boolean direct = tunnel.equals(DIRECT_DEVICE);
-        if (direct || remote.containsValue(IkeDaemon.RELAY)) {
-          scripts.add(TrafficShaper.redirect(tunnel, own, direct ? lan : List.of()));
+        if (!tunnel.equals(RELAY_DEVICE) || remote.containsValue(IkeDaemon.RELAY)) {
+          scripts.add(
+              TrafficShaper.redirect(tunnel, own, tunnel.equals(DIRECT_DEVICE) ? lan : List.of()));
         }
       }
     }
-    status.uplinkRate().set(scripts.isEmpty() ? 0 : rate());
+    status.uplinkRate().set(auto ? estimator.rate() : setting);
     var desired = new TreeMap<String, PlannedHostResource<Script>>();
     var reason = new PlanEntryExplanation("the uplink has a rate", List.of());
     scripts.forEach(each -> desired.put(each.key(), new PlannedHostResource<>(each, reason)));
@@ -129,8 +126,8 @@ public final class UplinkShapingController {
 
   private synchronized void onReply(
       IcmpEchoRequestFormat format, IpAddress address, double millis, long now) {
-    if (now - repliedAt
-        < FAST_PERIOD_MILLIS / 2) { // The traffic since then is no measure of a rate.
+    // Replies in quick succession give no measure of a rate.
+    if (now - repliedAt < FAST_PERIOD_MILLIS / 2) {
       return;
     }
     if (!address.equals(target)) {
@@ -146,17 +143,11 @@ public final class UplinkShapingController {
     }
     repliedAt = now;
     try {
-      int overhead =
-          status.paths().peers().values().stream()
-                  .anyMatch(path -> path.type() == PeerPath.PathType.RELAY)
-              ? TrafficShaper.RELAYED_OVERHEAD
-              : TrafficShaper.OVERHEAD;
-      estimator.add(sample(millis, now, overhead));
-      var limit = List.<Number>of(rate(), overhead);
-      if (setting != UplinkSettings.NO_SHAPING && !limit.equals(applied)) {
-        shaper.setRate(rate(), overhead);
-        status.uplinkRate().set(rate());
-        applied = limit;
+      estimator.add(sample(millis, now));
+      if (setting == UplinkSettings.AUTO && estimator.rate() != applied) {
+        shaper.setRate(estimator.rate());
+        applied = estimator.rate();
+        status.uplinkRate().set(applied);
       }
       failure.clear();
     } catch (IOException failed) {
@@ -181,22 +172,23 @@ public final class UplinkShapingController {
     }
   }
 
-  private UplinkRateEstimator.Sample sample(double millis, long now, int overhead)
-      throws IOException {
+  private UplinkRateEstimator.Sample sample(double millis, long now) throws IOException {
     var counters = DeviceCounters.read();
     var relay = counters.getOrDefault(RELAY_DEVICE, DeviceCounters.ZERO);
     var direct = counters.getOrDefault(DIRECT_DEVICE, DeviceCounters.ZERO);
-    var shaped = counters.get(SHAPER_DEVICE);
-    long sent =
-        shaped == null
-            ? relay.sentBytes() + direct.sentBytes()
-            : shaped.sentBytes() + shaped.sentPackets() * overhead;
-    long received = relay.receivedBytes() + (hasLanPeers ? 0 : direct.receivedBytes());
-    return new UplinkRateEstimator.Sample(now, millis, 8 * sent, 8 * received);
-  }
-
-  private long rate() {
-    return setting == UplinkSettings.AUTO ? estimator.rate() : setting;
+    var sent =
+        counters.getOrDefault(
+            SHAPER_DEVICE,
+            new DeviceCounters(
+                0,
+                relay.sentBytes() + direct.sentBytes(),
+                relay.sentPackets() + direct.sentPackets()));
+    return new UplinkRateEstimator.Sample(
+        now,
+        millis,
+        8 * (sent.sentBytes() + sent.sentPackets() * TrafficShaper.OVERHEAD),
+        sent.sentPackets(),
+        8 * (relay.receivedBytes() + direct.receivedBytes()));
   }
 
   private Problem bufferbloat() {
