@@ -20,13 +20,13 @@ static void flush_batch(struct datapath *path) {
 }
 
 // Returns the place for a datagram in the batch, after sending a batch that it cannot join.
-static uint8_t *reserve(struct datapath *path, const struct sa_id *id, bool control,
+static uint8_t *reserve(struct datapath *path, const struct sa_id *id, bool control, uint8_t tos,
                         size_t length) {
     struct batch *batch = &path->batch;
     bool ends_with_short_datagram = batch->length < batch->count * batch->segment_size;
     if (ends_with_short_datagram || length > batch->segment_size || batch->count == MAX_SEGMENTS ||
         batch->length + length > BATCH_MAX_LENGTH || batch->control != control ||
-        !endpoint_equals(&batch->local, &id->local) ||
+        batch->tos != tos || !endpoint_equals(&batch->local, &id->local) ||
         !endpoint_equals(&batch->remote, &id->remote)) {
         flush_batch(path);
     }
@@ -34,6 +34,7 @@ static uint8_t *reserve(struct datapath *path, const struct sa_id *id, bool cont
         batch->local = id->local;
         batch->remote = id->remote;
         batch->control = control;
+        batch->tos = tos;
         batch->segment_size = length;
     }
     return batch->data + batch->length;
@@ -49,7 +50,9 @@ static enum drop encrypt_next(struct datapath *path, struct sa *sa, struct segme
     if (!sa_is_alive(sa, now)) {
         return DROP_EXPIRED;
     }
-    uint8_t *datagram = reserve(path, &sa->config.id, control, length);
+    // The outer header always gets the ECN field (RFC 6040, 4.1, normal mode).
+    uint8_t tos = ip_tos(&segmenter->packet) & (sa->config.copy_dscp ? UINT8_MAX : ECN_MASK);
+    uint8_t *datagram = reserve(path, &sa->config.id, control, tos, length);
     segmenter_next(segmenter, datagram + ESP_HEADER_LENGTH);
     enum drop drop =
         esp_seal(&sa->esp, datagram, inner_length, next_header_for(&segmenter->packet), control);
@@ -93,7 +96,7 @@ static bool has_looped(const struct sa *sa, const struct ip_packet *packet) {
 
 // Returns false if the packet cannot be held. One remote address gets only a share of the slots.
 static bool hold(struct datapath *path, bool inbound, bool control, const struct endpoint *remote,
-                 const uint8_t *data, size_t length, uint64_t now) {
+                 uint8_t tos, const uint8_t *data, size_t length, uint64_t now) {
     if (!path->holds || length > HOLD_MAX_LENGTH) {
         return false;
     }
@@ -105,7 +108,7 @@ static bool hold(struct datapath *path, bool inbound, bool control, const struct
         return false;
     }
     struct held_packet *slot = &path->held[path->held_count++];
-    *slot = (struct held_packet){inbound, control, *remote, now + HOLD_SECONDS, length, {0}};
+    *slot = (struct held_packet){inbound, control, tos, *remote, now + HOLD_SECONDS, length, {0}};
     memcpy(slot->data, data, length);
     return true;
 }
@@ -117,7 +120,7 @@ static bool hold_frame(struct datapath *path, const struct segmenter *segmenter,
         memset(frame, 0, FRAME_HEADER_LENGTH);
     }
     struct endpoint destination = {segmenter->packet.destination, 0};
-    return hold(path, false, control, &destination, frame, length, now);
+    return hold(path, false, control, &destination, 0, frame, length, now);
 }
 
 size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
@@ -160,12 +163,13 @@ static bool contains(const struct selectors *selectors, const struct address *ad
 
 // Follows RFC 4303, 3.4, and RFC 4301, 5.2.
 static enum drop decrypt(struct datapath *path, uint8_t *datagram, size_t length,
-                         const struct endpoint *remote, uint64_t now) {
+                         const struct endpoint *remote, uint8_t tos, uint64_t now) {
     if (length < ESP_MIN_LENGTH || length > IP_MAX_LENGTH) {
         return DROP_MALFORMED;
     }
     struct sa *sa = sad_find(&path->sad, &(struct sa_id){.inbound = true, .spi = load32(datagram)});
-    if (sa && sa->state == SA_RESERVED && hold(path, true, false, remote, datagram, length, now)) {
+    if (sa && sa->state == SA_RESERVED &&
+        hold(path, true, false, remote, tos, datagram, length, now)) {
         return DROP_NONE;
     }
     if (!sa || sa->state == SA_RESERVED) {
@@ -197,13 +201,16 @@ static enum drop decrypt(struct datapath *path, uint8_t *datagram, size_t length
         !contains(&sa->config.destinations, &packet.destination)) {
         return DROP_SELECTOR;
     }
+    if (!ip_decapsulate_ecn(&packet, tos)) {
+        return DROP_CONGESTION;
+    }
     coalescer_add(&path->coalescer, &packet);
     return DROP_NONE;
 }
 
 void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
-                      const struct endpoint *remote, uint64_t now) {
-    enum drop drop = decrypt(path, datagram, length, remote, now);
+                      const struct endpoint *remote, uint8_t tos, uint64_t now) {
+    enum drop drop = decrypt(path, datagram, length, remote, tos, now);
     if (drop != DROP_NONE) {
         path->drops[drop]++;
     }
@@ -224,7 +231,7 @@ void datapath_release(struct datapath *path, uint64_t now) {
         if (now >= packet.expires_at) {
             path->drops[packet.inbound ? DROP_UNKNOWN_SPI : DROP_NO_SA]++;
         } else if (packet.inbound) {
-            datapath_decrypt(path, packet.data, packet.length, &packet.remote, now);
+            datapath_decrypt(path, packet.data, packet.length, &packet.remote, packet.tos, now);
         } else {
             datapath_encrypt(path, packet.data, packet.length, packet.control, now);
         }

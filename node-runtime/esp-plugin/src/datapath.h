@@ -15,6 +15,7 @@ enum { BATCH_MAX_LENGTH = IP_MAX_LENGTH - IPV6_HEADER_LENGTH - 8 };
 struct batch {
     struct endpoint local, remote;
     bool control;
+    uint8_t tos;
     size_t count, segment_size, length;
     uint8_t data[BATCH_MAX_LENGTH];
 };
@@ -23,6 +24,7 @@ struct batch {
 enum { HOLD_SLOTS = 128, HOLD_PER_FLOW = 16, HOLD_MAX_LENGTH = 1536, HOLD_SECONDS = 10 };
 struct held_packet {
     bool inbound, control;
+    uint8_t tos;            // of the outer header of a datagram
     struct endpoint remote; // the sender of a datagram, or the destination of a frame
     uint64_t expires_at;
     size_t length;
@@ -53,9 +55,9 @@ struct datapath {
 size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bool control,
                         uint64_t now);
 
-// Decrypts an untrusted UDP payload in place.
+// Decrypts an untrusted UDP payload in place. The TOS is that of its outer header.
 void datapath_decrypt(struct datapath *path, uint8_t *datagram, size_t length,
-                      const struct endpoint *remote, uint64_t now);
+                      const struct endpoint *remote, uint8_t tos, uint64_t now);
 
 // Returns whether packets are held and an SA has been added since datapath_release.
 bool datapath_may_release(const struct datapath *path);

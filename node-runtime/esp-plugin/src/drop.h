@@ -12,6 +12,7 @@ enum drop {
     DROP_AUTHENTICATION, // with a wrong integrity check value
     DROP_SELECTOR,       // authentic, but with addresses outside the SA's traffic selectors
     DROP_DUMMY,          // sent only to be discarded (RFC 4303, 2.6)
+    DROP_CONGESTION,     // marked as congested on its way, but without support for ECN
     DROP_NO_SA,          // outbound, and outside the traffic selectors of all SAs
     DROP_LOOPED,         // outbound, but sent by this daemon: a peer's address is routed to it
     DROP_EXPIRED,        // for an SA that has no lifetime or sequence numbers left

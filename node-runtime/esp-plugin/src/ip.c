@@ -120,6 +120,19 @@ void ip_update_header(const struct ip_packet *packet) {
     }
 }
 
+bool ip_decapsulate_ecn(const struct ip_packet *packet, uint8_t outer_tos) {
+    uint8_t inner = ip_tos(packet) & ECN_MASK, outer = outer_tos & ECN_MASK, *header = packet->data;
+    if (inner != ECN_NOT_ECT && inner != ECN_CE && (outer == ECN_ECT_1 || outer == ECN_CE)) {
+        header[1] ^= (uint8_t)((inner ^ outer) << (packet->source.v6 ? 4 : 0));
+        if (!packet->source.v6) { // An incremental update (RFC 1624) repairs no wrong checksum.
+            uint8_t change[4] = {0xff, (uint8_t)~inner, 0, outer};
+            uint16_t sum = (uint16_t)~load16(header + IPV4_CHECKSUM);
+            store16(header + IPV4_CHECKSUM, (uint16_t)~checksum_add(sum, change, sizeof change));
+        }
+    }
+    return inner != ECN_NOT_ECT || outer != ECN_CE;
+}
+
 // Sums in the host's byte order and in words that the compiler can vectorize (RFC 1071, 2).
 uint16_t checksum_add(uint16_t sum, const uint8_t *data, size_t length) {
     uint64_t total = htons(sum);

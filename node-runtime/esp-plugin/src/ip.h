@@ -66,11 +66,24 @@ uint16_t ip_udp_source_port(const struct ip_packet *packet);
 // Writes the packet's length into its header, and updates the IPv4 header checksum.
 void ip_update_header(const struct ip_packet *packet);
 
+// The TOS, or traffic class in IPv6, has the DSCP in its upper bits and ECN in its lower two.
+enum { ECN_NOT_ECT, ECN_ECT_1, ECN_ECT_0, ECN_CE, ECN_MASK = 3 };
+
+static inline uint8_t ip_tos(const struct ip_packet *packet) {
+    return packet->source.v6 ? (uint8_t)(packet->data[0] << 4 | packet->data[1] >> 4)
+                             : packet->data[1];
+}
+
+// Merges the outer header's ECN field into a packet (RFC 6040, 4.2), which keeps its DSCP. Returns
+// false if the packet must be dropped, because only a loss can signal congestion to its sender.
+bool ip_decapsulate_ecn(const struct ip_packet *packet, uint8_t outer_tos);
+
 // The agent's firewall sets this flow label if the path to the peer passes less than the 1,280
 // bytes that IPv6 requires. Such packets are sent in fragments of NARROW_MTU bytes.
 enum { NARROW_FLOW_LABEL = 0xfffff, NARROW_MTU = 1000, NARROW_MAX_LENGTH = 1500 };
 
-// Returns whether a packet has NARROW_FLOW_LABEL, and no header that fragments would have to repeat.
+// Returns whether a packet has NARROW_FLOW_LABEL, and no header that fragments would have to
+// repeat.
 bool ip_is_for_narrow_path(const struct ip_packet *packet);
 
 // Writes the fragment of an IPv6 packet that starts at an offset of its payload, which begins at 0

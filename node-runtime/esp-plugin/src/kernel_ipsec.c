@@ -65,7 +65,8 @@ static status_t add_sa(kernel_ipsec_t *this, kernel_ipsec_sa_id_t *id,
     struct sa_config config = {
         .id = id_of(data->inbound, id->spi, id->src, id->dst),
         .soft = lifetime_of(limits->time.rekey, limits->bytes.rekey, limits->packets.rekey),
-        .hard = lifetime_of(limits->time.life, limits->bytes.life, limits->packets.life)};
+        .hard = lifetime_of(limits->time.life, limits->bytes.life, limits->packets.life),
+        .copy_dscp = data->copy_dscp == DSCP_COPY_OUT_ONLY || data->copy_dscp == DSCP_COPY_YES};
     status_t status = NOT_SUPPORTED;
     if (convert_selectors(data->src_ts, &config.sources) &&
         convert_selectors(data->dst_ts, &config.destinations)) {

@@ -46,6 +46,7 @@ static const char *const drop_names[DROP_REASONS] = {
     [DROP_AUTHENTICATION] = "authentication-failed",
     [DROP_SELECTOR] = "outside-selectors",
     [DROP_DUMMY] = "dummy",
+    [DROP_CONGESTION] = "congestion-experienced",
     [DROP_NO_SA] = "no-sa",
     [DROP_LOOPED] = "routing-loop",
     [DROP_EXPIRED] = "expired",
@@ -121,8 +122,8 @@ bool loop_send_ike(const struct udp_datagrams *message) {
 static void send_batch(const struct batch *batch) {
     bool v6 = batch->remote.address.v6;
     enum source source = batch->control || loop.sockets[DATA4 + v6].fd < 0 ? CONTROL4 : DATA4;
-    struct udp_datagrams datagrams = {batch->local, batch->remote, (uint8_t *)batch->data,
-                                      batch->length, batch->segment_size};
+    struct udp_datagrams datagrams = {batch->local,  batch->remote,       (uint8_t *)batch->data,
+                                      batch->length, batch->segment_size, batch->tos};
     loop.path.drops[DROP_OUTPUT] += udp_send(&loop.sockets[source + v6], &datagrams);
 }
 
@@ -157,7 +158,8 @@ static void dispatch(const struct udp_datagrams *datagram) {
         (datagram->length >= NON_ESP_MARKER_LENGTH && load32(datagram->data) == 0)) {
         loop.path.drops[DROP_IKE_QUEUE] += !loop.config.ike_received(datagram);
     } else {
-        datapath_decrypt(&loop.path, datagram->data, datagram->length, &datagram->remote, loop.now);
+        datapath_decrypt(&loop.path, datagram->data, datagram->length, &datagram->remote,
+                         datagram->tos, loop.now);
     }
 }
 

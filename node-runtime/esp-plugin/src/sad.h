@@ -32,6 +32,7 @@ struct sa_config {
     struct sa_id id;
     struct selectors sources, destinations;
     struct lifetime soft, hard;
+    bool copy_dscp; // whether the outer header gets the DSCP of an outbound packet
 };
 
 enum sa_state { SA_RESERVED, SA_ACTIVE, SA_SOFT_EXPIRED, SA_HARD_EXPIRED };

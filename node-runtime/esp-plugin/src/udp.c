@@ -17,7 +17,7 @@ enum { QUEUE_BYTES = 1 << 20 };
 
 struct ancillary {
     _Alignas(struct cmsghdr) char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo)) +
-                                        CMSG_SPACE(sizeof(int))];
+                                        2 * CMSG_SPACE(sizeof(int))];
 };
 
 struct endpoint endpoint_from_sockaddr(const struct sockaddr *address) {
@@ -53,6 +53,7 @@ static bool open_socket(struct udp_socket *udp, bool v6, uint16_t port, bool off
     socklen_t length = endpoint_to_sockaddr(&(struct endpoint){{.v6 = v6}, port}, &address);
     if (fd < 0 || (v6 && !set_option(fd, SOL_IPV6, IPV6_V6ONLY, 1)) ||
         !set_option(fd, v6 ? SOL_IPV6 : SOL_IP, v6 ? IPV6_RECVPKTINFO : IP_PKTINFO, 1) ||
+        !set_option(fd, v6 ? SOL_IPV6 : SOL_IP, v6 ? IPV6_RECVTCLASS : IP_RECVTOS, 1) ||
         (shared && !set_option(fd, SOL_SOCKET, SO_REUSEPORT, 1)) ||
         bind(fd, (struct sockaddr *)&address, length) != 0 ||
         getsockname(fd, (struct sockaddr *)&address, &length) != 0) {
@@ -142,6 +143,11 @@ static bool send_part(int fd, const struct udp_datagrams *datagrams, size_t offs
         address_store(&datagrams->local.address, &source.ipi_spec_dst);
         append(&message, SOL_IP, IP_PKTINFO, &source, sizeof source);
     }
+    if (datagrams->tos != 0) {
+        bool v6 = datagrams->remote.address.v6;
+        int tos = datagrams->tos;
+        append(&message, v6 ? SOL_IPV6 : SOL_IP, v6 ? IPV6_TCLASS : IP_TOS, &tos, sizeof tos);
+    }
     if (length > datagrams->segment_size) {
         uint16_t size = (uint16_t)datagrams->segment_size;
         append(&message, SOL_UDP, UDP_SEGMENT, &size, sizeof size);
@@ -176,6 +182,12 @@ static void read_ancillary(struct msghdr *message, struct udp_datagrams *datagra
         } else if (at->cmsg_level == SOL_IPV6 && at->cmsg_type == IPV6_PKTINFO) {
             datagrams->local.address =
                 address_load(CMSG_DATA(at) + offsetof(struct in6_pktinfo, ipi6_addr), true);
+        } else if (at->cmsg_level == SOL_IP && at->cmsg_type == IP_TOS) {
+            datagrams->tos = *CMSG_DATA(at);
+        } else if (at->cmsg_level == SOL_IPV6 && at->cmsg_type == IPV6_TCLASS) {
+            int tclass;
+            memcpy(&tclass, CMSG_DATA(at), sizeof tclass);
+            datagrams->tos = (uint8_t)tclass;
         } else if (at->cmsg_level == SOL_UDP && at->cmsg_type == UDP_GRO) {
             int size;
             memcpy(&size, CMSG_DATA(at), sizeof size);

@@ -20,6 +20,7 @@ struct udp_datagrams {
     struct endpoint local, remote;
     uint8_t *data;
     size_t length, segment_size;
+    uint8_t tos; // or traffic class; the kernel joins only datagrams in which it is equal
 };
 
 enum { UDP_RECEIVE_BATCH = 8 };

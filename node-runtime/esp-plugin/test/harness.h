@@ -32,6 +32,9 @@ static struct buffer sent[RECORDED], delivered[RECORDED];
 static size_t sent_count, batch_count, delivered_count, moved_count;
 static struct endpoint sent_to, moved_to;
 
+// The outer TOS of each recorded datagram, and of the datagrams that receive_from passes on.
+static uint8_t sent_tos[RECORDED], received_tos;
+
 static struct address address(const char *text) {
     uint8_t bytes[16];
     bool v6 = strchr(text, ':');
@@ -57,6 +60,9 @@ static void record_batch(const struct batch *batch) {
     assert(batch->count == (batch->length + size - 1) / size);
     for (size_t at = 0; at < batch->length; at += size) {
         size_t left = batch->length - at;
+        if (sent_count < RECORDED) {
+            sent_tos[sent_count] = batch->tos;
+        }
         record(sent, &sent_count, batch->data + at, left < size ? left : size);
     }
     sent_to = batch->remote;
@@ -112,6 +118,7 @@ static void reset(void) {
     path.coalescer.tcp = true;
     path.coalescer.udp_port = 2;
     sent_count = batch_count = delivered_count = moved_count = 0;
+    received_tos = 0;
 }
 
 // Returns an SA from 10.0.1.0/24 and fd00:1::/64 to 10.0.2.0/24 and fd00:2::/64.
@@ -140,7 +147,7 @@ static uint8_t *copy(const uint8_t *data, size_t length) {
 
 static void receive_from(struct endpoint remote, const uint8_t *data, size_t length, uint64_t now) {
     uint8_t *datagram = copy(data, length);
-    datapath_decrypt(&path, datagram, length, &remote, now);
+    datapath_decrypt(&path, datagram, length, &remote, received_tos, now);
     free(datagram);
 }
 

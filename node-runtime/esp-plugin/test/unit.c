@@ -543,6 +543,128 @@ static void bounds_the_held_packets(void) {
     assert(path.held_count == 0 && path.drops[DROP_UNKNOWN_SPI] == 1);
 }
 
+// Writes a frame with a UDP packet that has a TOS, and returns the frame.
+static struct buffer *with_tos(struct buffer *frame, bool v6, uint8_t tos, uint16_t id,
+                               size_t payload) {
+    uint8_t *ip = (uint8_t *)memset(frame->data, 0, FRAME_HEADER_LENGTH) + FRAME_HEADER_LENGTH;
+    size_t length = segment(ip, v6, IPPROTO_UDP, id, 0, payload);
+    store16(ip, v6 ? 0x6000 | tos << 4 | 0xf : 0x4500 | tos);
+    finish(ip, length);
+    frame->length = FRAME_HEADER_LENGTH + length;
+    return frame;
+}
+
+static void send_with_tos(bool v6, uint8_t tos, uint16_t id) {
+    struct buffer *frame = with_tos(&actual[0], v6, tos, id, 10);
+    transmit(frame->data, frame->length, false);
+}
+
+static void copies_ecn_always_and_dscp_on_request(void) {
+    for (int each = 0; each < 4; each++) {
+        bool v6 = each & 1, copy_dscp = each & 2;
+        reset();
+        add(tunnel(false, SPI))->config.copy_dscp = copy_dscp;
+        for (int i = 0; i < 512; i++) { // two packets with each ECN field for each DSCP
+            send_with_tos(v6, (uint8_t)(i / 2), 0);
+        }
+        datapath_flush(&path);
+        assert(sent_count == 512 && batch_count == 256);
+        for (int i = 0; i < 512; i++) {
+            assert(sent_tos[i] == (copy_dscp ? i / 2 : i / 2 % 4));
+        }
+        send_with_tos(v6, 0x20, 0);
+        send_with_tos(v6, 0xb8, 0);
+        datapath_flush(&path);
+        assert(batch_count == 256u + 1 + copy_dscp);
+    }
+}
+
+static void decapsulates_ecn_and_keeps_the_inner_dscp(void) {
+    enum { NOT_ECT = 0, ECT_1 = 1, ECT_0 = 2, CE = 3, DROP = -1 };
+    // Figure 4 of RFC 6040, with a row for each inner field and a column for each outer one.
+    static const int order[4] = {NOT_ECT, ECT_0, ECT_1, CE};
+    static const int table[4][4] = {{NOT_ECT, NOT_ECT, NOT_ECT, DROP},
+                                    {ECT_0, ECT_0, ECT_1, CE},
+                                    {ECT_1, ECT_1, ECT_1, CE},
+                                    {CE, CE, CE, CE}};
+    add(tunnel(false, SPI));
+    add(tunnel(true, SPI))->config.copy_dscp = true;
+    for (int each = 0; each < 2 * 16 * 64; each++) {
+        int row = each % 4, column = each / 4 % 4, dscp = each / 32, result = table[row][column];
+        bool v6 = each & 16;
+        sent_count = delivered_count = 0;
+        send_with_tos(v6, (uint8_t)(dscp << 2 | order[row]), 0);
+        datapath_flush(&path);
+        received_tos = (uint8_t)(~(unsigned)dscp << 2 | order[column]);
+        expect_for(result == DROP ? DROP_CONGESTION : DROP_NONE, &sent[0]);
+        assert(
+            result == DROP ||
+            equal(&delivered[0], with_tos(&actual[0], v6, (uint8_t)(dscp << 2 | result), 0, 10)));
+    }
+}
+
+static void keeps_every_header_checksum_as_valid_as_it_was(void) {
+    for (int id = 0; id <= UINT16_MAX; id++) {
+        uint8_t ip[32];
+        struct ip_packet packet;
+        size_t length = segment(ip, false, IPPROTO_UDP, (uint16_t)id, 0, 2);
+        for (int each = 0; each < 8; each++) {
+            bool corrupt = each & 4;
+            ip[1] = each & 1 ? ECN_ECT_1 : ECN_ECT_0;
+            finish(ip, length);
+            ip[8] ^= corrupt;
+            assert(ip_parse(ip, length, &packet));
+            assert(ip_decapsulate_ecn(&packet, each & 2 ? ECN_ECT_1 : ECN_CE));
+            assert((plain_sum(0, ip, 20) == 0xffff) == !corrupt);
+        }
+    }
+}
+
+static void coalesces_no_marked_packet_with_unmarked_ones(void) {
+    for (int v6 = 0; v6 <= 1; v6++) {
+        reset();
+        add(tunnel(false, SPI));
+        add(tunnel(true, SPI));
+        for (uint16_t i = 0; i < 6; i++) {
+            send_with_tos(v6, ECN_ECT_0, i);
+        }
+        datapath_flush(&path);
+        for (uint16_t i = 0; i < 6; i++) {
+            received_tos = i / 2 == 1 ? ECN_CE : ECN_ECT_0;
+            receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+            with_tos(&expected[i], v6, received_tos, i, 10);
+        }
+        datapath_flush(&path);
+        assert(delivered_count == 3 && split_delivered(actual) == 6);
+        for (size_t i = 0; i < 6; i++) {
+            assert(
+                !memcmp(actual[i].data, expected[i].data + FRAME_HEADER_LENGTH, actual[i].length));
+        }
+    }
+}
+
+static void keeps_the_tos_of_held_packets_and_fragments(void) {
+    path.holds = true;
+    struct buffer *frame = with_tos(&expected[0], true, 0xb8 | ECN_ECT_0, 0, 1200);
+    store16(frame->data + FRAME_HEADER_LENGTH + 2, 0xffff); // completes NARROW_FLOW_LABEL
+    transmit(frame->data, frame->length, false);
+    uint32_t spi = sad_reserve_spi(&path.sad);
+    add(tunnel(false, spi))->config.copy_dscp = true;
+    datapath_release(&path, NOW);
+    datapath_flush(&path);
+    assert(sent_count == 2 && sent_tos[0] == 0xba && sent_tos[1] == 0xba);
+
+    for (size_t i = 0; i < 2; i++) {
+        received_tos = i == 0 ? ECN_CE : ECN_ECT_0;
+        receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+    }
+    add(tunnel(true, spi));
+    datapath_release(&path, NOW);
+    datapath_flush(&path);
+    assert(split_delivered(actual) == 2);
+    assert(load32(actual[0].data) == 0x6bbfffff && load32(actual[1].data) == 0x6bafffff);
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
@@ -567,5 +689,10 @@ int main(void) {
     RUN(holds_packets_until_their_sas_exist);
     RUN(bounds_the_held_packets);
     RUN(fragments_only_packets_for_narrow_paths);
+    RUN(copies_ecn_always_and_dscp_on_request);
+    RUN(decapsulates_ecn_and_keeps_the_inner_dscp);
+    RUN(keeps_every_header_checksum_as_valid_as_it_was);
+    RUN(coalesces_no_marked_packet_with_unmarked_ones);
+    RUN(keeps_the_tos_of_held_packets_and_fragments);
     sad_clear(&path.sad);
 }
