@@ -87,6 +87,103 @@ static void matches_known_answers(void) {
     }
 }
 
+// Scapy has encrypted these too. The vectors above leave most bytes of the nonce and the AAD zero.
+static void matches_known_answers_with_full_nonces(void) {
+    add(tunnel(true, SPI));
+    add(tunnel(false, SPI))->esp.sequence = 0xfedcba97;
+    struct buffer *frame =
+        from_hex(&expected[0], FRAME_HEADER_LENGTH,
+                 "4500001f00010000401163cc0a0001010a00020100010002000b2471616263");
+    struct buffer *control =
+        from_hex(&expected[1], 0,
+                 "01020304fedcba985e1ec0defedcba98ccdfd002c352ce7fecb346a31551b344e0d3b1c1b695a987"
+                 "6585b19a73d39287fcc3ec172e45ab2c3af0f328be86e3840ef520e8");
+    struct buffer *random_iv =
+        from_hex(&expected[2], 0,
+                 "01020304fedcba998192a3b4c5d6e7f8ac1d20fce879f5eec02e1cd036c6a99dd1f4f1dd25cf7cd0"
+                 "8a08be19743e9889e920dbfcd21f39eb828a0f4868a987fe87d88d3a");
+    transmit(frame->data, frame->length, true);
+    expect_for(DROP_NONE, control);
+    expect_for(DROP_NONE, random_iv);
+    assert(sent_count == 1 && equal(&sent[0], control));
+    assert(equal(&delivered[0], frame) && equal(&delivered[1], frame));
+}
+
+// No test can send 2^32 packets. Nonces are unique if each IV has the whole sequence number, and if
+// data and control packets count up together, also across a carry into each bit.
+static void derives_the_iv_from_every_bit_of_the_sequence_number(void) {
+    struct sa *sa = add(tunnel(false, SPI));
+    uint8_t plaintext[32] = {[31] = IPPROTO_IPIP};
+    segment(plaintext, false, IPPROTO_UDP, 0, 0, 2);
+    for (int each = 2 * 2; each < 2 * 32; each++) {
+        uint32_t first = (UINT32_C(1) << each / 2) - 2;
+        sa->esp.sequence = first - 1;
+        sent_count = 0;
+        for (uint32_t i = 0; i < 4; i++) {
+            bool control = (each + i) % 2;
+            assert(sad_move(&path.sad, sa, &sa->config.id.local,
+                            &(struct endpoint){address("::1"), (uint16_t)i}));
+            send_packet(2, control);
+            datapath_flush(&path);
+            assert(sent_count == i + 1 && load32(sent[i].data + 4) == first + i);
+            assert(load64(sent[i].data + 8) == (control ? 0x5e1ec0de00000000u : 0) + first + i);
+            assert(control || equal(&sent[i], seal(first + i, plaintext, sizeof plaintext)));
+        }
+    }
+}
+
+static void depends_on_every_bit_of_the_key_and_the_salt(void) {
+    for (size_t length = 20; length <= sizeof KEY; length += 8) {
+        reset();
+        struct sa_config outbound = tunnel(false, SPI), inbound = tunnel(true, SPI);
+        assert(sad_add(&path.sad, &outbound, KEY, length));
+        send_packet(1, false);
+        datapath_flush(&path);
+        for (size_t bit = 0; bit < 8 * sizeof KEY; bit++) {
+            uint8_t key[sizeof KEY];
+            memcpy(key, KEY, sizeof key);
+            key[bit / 8] ^= (uint8_t)(1 << bit % 8);
+            assert(sad_add(&path.sad, &inbound, key, length));
+            expect_for(bit < 8 * length ? DROP_AUTHENTICATION : DROP_NONE, &sent[0]);
+            sad_remove(&path.sad, sad_find(&path.sad, &inbound.id));
+        }
+    }
+}
+
+// AddressSanitizer has these functions, but GCC lacks their header.
+size_t __sanitizer_get_allocated_size(const volatile void *block);
+int __sanitizer_install_malloc_and_free_hooks(void (*allocated)(const volatile void *, size_t),
+                                              void (*freed)(const volatile void *));
+
+static const uint8_t SECRET[] = "a key of 16 byteSALT";
+static volatile bool scans_freed_memory; // The compiler assumes that free calls no hook.
+static volatile size_t freed_secrets;
+
+static void ignore_allocation(const volatile void *block, size_t size) {}
+
+static void scan_for_secrets(const volatile void *block) {
+    size_t size = scans_freed_memory ? __sanitizer_get_allocated_size(block) : 0;
+    for (size_t at = 0; at + 4 <= size; at++) {
+        const uint8_t *word = (const uint8_t *)block + at;
+        freed_secrets += !memcmp(word, SECRET, 4) || !memcmp(word, SECRET + 16, 4);
+    }
+}
+
+static void erases_keys_before_it_frees_their_memory(void) {
+    struct sa_config outbound = tunnel(false, SPI), inbound = tunnel(true, SPI);
+    assert(__sanitizer_install_malloc_and_free_hooks(ignore_allocation, scan_for_secrets));
+    scans_freed_memory = true;
+    assert(sad_add(&path.sad, &outbound, SECRET, 20) && sad_add(&path.sad, &inbound, SECRET, 20));
+    sad_remove(&path.sad, sad_find(&path.sad, &outbound.id));
+    reset();
+    assert(freed_secrets == 0);
+
+    uint8_t *volatile unerased = copy(SECRET, 20); // shows that the scan works
+    free(unerased);
+    assert(freed_secrets == 2);
+    scans_freed_memory = false;
+}
+
 static void never_repeats_a_nonce(void) {
     struct sa *sa = add(tunnel(false, SPI));
     for (size_t i = 0; i < 400; i++) {
@@ -373,6 +470,51 @@ static void coalescing_changes_no_packet(void) {
                     assert(equal(&actual[i], &expected[i]));
                 }
             }
+        }
+    }
+}
+
+// Full-sized segments reach the limit of an IP packet before MAX_SEGMENTS.
+static void coalesces_no_more_than_an_ip_packet_holds(void) {
+    for (int each = 0; each < 4 * 50; each++) {
+        bool v6 = each & 1;
+        uint8_t protocol = each & 2 ? IPPROTO_TCP : IPPROTO_UDP;
+        size_t size = 1400 - (size_t)each / 4, count = 64;
+        delivered_count = 0;
+        for (size_t i = 0; i < count; i++) {
+            struct buffer *next = &expected[i];
+            struct ip_packet packet;
+            next->length = segment(next->data, v6, protocol, (uint16_t)i, i * size, size);
+            assert(ip_parse(next->data, next->length, &packet));
+            coalescer_add(&path.coalescer, &packet);
+            assert(path.coalescer.packet.length <= IP_MAX_LENGTH);
+        }
+        coalescer_flush(&path.coalescer);
+        assert(delivered_count == 2 && split_delivered(actual) == count);
+        for (size_t i = 0; i < count; i++) {
+            assert(equal(&actual[i], &expected[i]));
+        }
+    }
+}
+
+// A pod could otherwise change its addresses after the firewall has checked them.
+static void refuses_offloads_that_start_inside_the_ip_header(void) {
+    add(tunnel(false, SPI));
+    for (int each = 0; each < 4; each++) {
+        bool v6 = each & 1;
+        uint8_t frame[200];
+        size_t length = segment(frame + FRAME_HEADER_LENGTH, v6, IPPROTO_UDP, 0, 0, 50);
+        for (uint16_t start = 0, header = v6 ? 40 : 20; start <= header; start++) {
+            struct virtio_net_hdr offload = {.flags = VIRTIO_NET_HDR_F_NEEDS_CSUM,
+                                             .gso_type = each & 2 ? VIRTIO_NET_HDR_GSO_UDP_L4 : 0,
+                                             .gso_size = 1000,
+                                             .csum_start = start,
+                                             .csum_offset = 6};
+            path.drops[DROP_MALFORMED] = sent_count = 0;
+            transmit(memcpy(frame, &offload, sizeof offload), sizeof offload + length, false);
+            datapath_flush(&path);
+            assert(path.drops[DROP_MALFORMED] == (start < header) &&
+                   sent_count == (start == header));
         }
     }
 }
@@ -670,6 +812,10 @@ static void keeps_the_tos_of_held_packets_and_fragments(void) {
 int main(void) {
     setbuf(stdout, NULL);
     RUN(matches_known_answers);
+    RUN(matches_known_answers_with_full_nonces);
+    RUN(derives_the_iv_from_every_bit_of_the_sequence_number);
+    RUN(depends_on_every_bit_of_the_key_and_the_salt);
+    RUN(erases_keys_before_it_frees_their_memory);
     RUN(never_repeats_a_nonce);
     RUN(drops_replayed_packets);
     RUN(drops_truncated_and_altered_packets);
@@ -682,6 +828,8 @@ int main(void) {
     RUN(batches_only_what_one_system_call_can_send);
     RUN(segments_and_coalesces);
     RUN(coalescing_changes_no_packet);
+    RUN(coalesces_no_more_than_an_ip_packet_holds);
+    RUN(refuses_offloads_that_start_inside_the_ip_header);
     RUN(completes_partial_checksums);
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);

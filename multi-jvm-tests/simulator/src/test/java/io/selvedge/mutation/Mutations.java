@@ -6,6 +6,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Mutations {
   static final Path LIST =
       Path.of("multi-jvm-tests/simulator/src/test/resources/mutations/mutants.txt");
+  private static final Path PLUGIN = Path.of("node-runtime/esp-plugin");
   private static final long TIMEOUT_MINUTES = 5;
 
   private final Path project;
@@ -80,10 +82,15 @@ public final class Mutations {
     long start = System.nanoTime();
     var directory = Files.createTempDirectory("mutant");
     try {
-      if (mutant != null) {
-        compile(mutant, directory);
+      String caughtBy;
+      if (test != null && test.startsWith(PLUGIN)) {
+        caughtBy = caughtInPlugin(mutant, directory);
+      } else {
+        if (mutant != null) {
+          compile(mutant, directory);
+        }
+        caughtBy = caughtBy(directory, test);
       }
-      var caughtBy = caughtBy(directory, test);
       return new MutantResult(caughtBy, TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
     } finally {
       delete(directory);
@@ -154,6 +161,44 @@ public final class Mutations {
               .orElseThrow();
       default -> throw new IOException(Files.readString(output));
     };
+  }
+
+  /** Like {@link #caughtBy}, for the C unit tests in a copy of the ESP plugin. */
+  private String caughtInPlugin(@Nullable Mutant mutant, Path directory)
+      throws IOException, InterruptedException {
+    Files.createDirectories(directory.resolve(PLUGIN).getParent());
+    try (var files = Files.walk(project.resolve(PLUGIN))) {
+      for (var file : files.toList()) {
+        Files.copy(
+            file, directory.resolve(project.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
+      }
+    }
+    if (mutant != null) {
+      Files.writeString(directory.resolve(mutant.file()), mutant.source(project));
+    }
+    var output = directory.resolve("output");
+    var process =
+        new ProcessBuilder("test/run", "unit")
+            .directory(directory.resolve(PLUGIN).toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
+      process.descendants().forEach(ProcessHandle::destroyForcibly);
+      process.destroyForcibly().waitFor();
+      return "timed out";
+    }
+    if (process.exitValue() == 0) {
+      return "";
+    }
+    // Any other failure, such as a compiler's warning, says nothing about the tests.
+    var text = Files.readString(output);
+    return Pattern.compile("\\w+: Assertion .*|runtime error: .*|\\w+Sanitizer: [\\w -]+")
+        .matcher(text)
+        .results()
+        .map(each -> each.group())
+        .findFirst()
+        .orElseThrow(() -> new IOException(text));
   }
 
   private static void delete(Path directory) throws IOException {
