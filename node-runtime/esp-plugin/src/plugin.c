@@ -93,6 +93,9 @@ static uint16_t get_port(char *key, int fallback) {
     return (uint16_t)lib->settings->get_int(lib->settings, key, fallback, lib->ns);
 }
 
+// strongSwan 6.0.3 and later load only plugins that were compiled for exactly their version.
+[[gnu::visibility("default")]] const char *selvedge_esp_plugin_version = VERSION;
+
 [[gnu::visibility("default")]] plugin_t *selvedge_esp_plugin_create(void) {
     static plugin_t plugin = {
         .get_name = get_name, .get_features = get_features, .destroy = destroy};
