@@ -75,6 +75,9 @@ public sealed interface KernelIpResource extends HostNetworkResource {
    *
    * @param iif the incoming device, or {@code lo} for packets from the host itself
    * @param oif the outgoing device to which the sender is bound
+   * @param icmpOnly whether only ICMP matches. A rule for probes needs this, because the outer
+   *     packets of an end-to-end tunnel have the same source, and are routed with a pod's DSCP.
+   *     With kernel ESP, that is so even if the DSCP is not copied.
    * @param table the table to look up, or 0 to reject the packet as unreachable
    * @param suppressDefault whether the default routes of the table are ignored
    */
@@ -85,6 +88,7 @@ public sealed interface KernelIpResource extends HostNetworkResource {
       @Nullable String iif,
       @Nullable String oif,
       int tos,
+      boolean icmpOnly,
       int table,
       boolean suppressDefault,
       int priority)
@@ -97,22 +101,22 @@ public sealed interface KernelIpResource extends HostNetworkResource {
 
     /** Sends packets for a prefix to the main table if they come from the given device. */
     public static Rule toMain(Cidr to, @Nullable String iif, int priority) {
-      return new Rule(to.isV6(), null, to, iif, null, 0, MAIN_TABLE, false, priority);
+      return new Rule(to.isV6(), null, to, iif, null, 0, false, MAIN_TABLE, false, priority);
     }
 
     /** Looks up all packets of one IP family in a table. */
     public static Rule toTable(boolean v6, int table, int priority) {
-      return new Rule(v6, null, null, null, null, 0, table, false, priority);
+      return new Rule(v6, null, null, null, null, 0, false, table, false, priority);
     }
 
     /** Uses all routes of the main table except its default routes. */
     public static Rule nonDefaultRoutes(boolean v6, int priority) {
-      return new Rule(v6, null, null, null, null, 0, MAIN_TABLE, true, priority);
+      return new Rule(v6, null, null, null, null, 0, false, MAIN_TABLE, true, priority);
     }
 
     /** Looks up the packets that arrive on a device in a table. */
     public static Rule fromDevice(boolean v6, String device, int table, int priority) {
-      return new Rule(v6, null, null, device, null, 0, table, false, priority);
+      return new Rule(v6, null, null, device, null, 0, false, table, false, priority);
     }
 
     /** Looks up packets with a source address, such as that of an uplink, in a table. */
@@ -147,7 +151,8 @@ public sealed interface KernelIpResource extends HostNetworkResource {
 
     private static Rule fromSource(
         IpAddress from, @Nullable String oif, int tos, int table, int priority) {
-      return new Rule(from.isV6(), from.asCidr(), null, null, oif, tos, table, false, priority);
+      return new Rule(
+          from.isV6(), from.asCidr(), null, null, oif, tos, tos != 0, table, false, priority);
     }
 
     /** Returns the rule in the syntax of ip-rule(8). */
@@ -157,6 +162,7 @@ public sealed interface KernelIpResource extends HostNetworkResource {
           + argument("iif", iif)
           + argument("oif", oif)
           + tosArgument(tos)
+          + (icmpOnly ? " ipproto " + (v6 ? 58 : 1) : "")
           + (table == 0 ? " unreachable" : " lookup " + table)
           + (suppressDefault ? " suppress_prefixlength 0" : "")
           + " priority "

@@ -295,6 +295,7 @@ final class IpJsonParser {
         optional(rule, "iif", name -> name),
         optional(rule, "oif", name -> name),
         tos(rule),
+        rule.has("ipproto"),
         table(rule),
         rule.has("suppress_prefixlen"),
         (int) rule.number("priority"));

@@ -75,6 +75,22 @@ class IpCommandDriverNetnsIT extends IpContract {
     assertThat(node.exec("ip link show selvedge0")).contains(",UP");
   }
 
+  /** The outer packets of an end-to-end tunnel are UDP from the same address, with a pod's DSCP. */
+  @ParameterizedTest
+  @CsvSource({"100.71.0.11, 100.71.0.12, 1", "fd71::11, fd71::12, 58"})
+  void replacesRulesThatTakeUdpForProbes(String from, String to, int icmp) throws IOException {
+    var ip = from.contains(":") ? "ip -6 " : "ip ";
+    node.exec(ip + "rule add from %s tos 0x14 unreachable priority 91 protocol 83".formatted(from));
+    reconcile(firstPlan());
+    node.exec(ip + "address replace %s dev lo".formatted(from));
+    node.exec(ip + "route add %s dev selvedge0".formatted(to));
+    var lookup = ip + "route get %s from %s tos 0x14 ipproto ".formatted(to, from);
+
+    assertApplied(firstPlan());
+    assertThat(node.exec(lookup + 17)).contains("dev selvedge0");
+    assertThatThrownBy(() -> node.exec(lookup + icmp)).hasMessageContaining("unreachable");
+  }
+
   @Test
   void revertsExternalSysctlChange() throws IOException {
     reconcile(firstPlan());
