@@ -250,6 +250,54 @@ class EndToEndIT {
     }
   }
 
+  /** DSCP 5 and 3 are those of the probes, and older kernels confuse 45 with 5 in routing rules. */
+  @Test
+  void dscpAndEcnCrossBothLayersAfterTheSettingChanges() throws IOException {
+    assertUnreadable();
+    assertMarkedOnTheUplink(5, 0);
+    try {
+      restartEdge1("[{\"ipsec.copy-dscp\":true}]");
+      for (int dscp : List.of(46, 5, 3, 45)) {
+        assertMarkedOnTheUplink(dscp, dscp);
+      }
+    } finally {
+      restartEdge1("[]");
+    }
+    assertMarkedOnTheUplink(46, 0);
+  }
+
+  private static void restartEdge1(String settings) throws IOException {
+    var daemon = fabric.daemon("edge1", "e2e");
+    NodeSettingsIT.restart(fabric, "edge1", settings);
+    until("the daemon has restarted", () -> fabric.isReplaced(daemon, "edge1", "e2e"));
+    until("the lab is healthy", () -> lab.unhealthyNodes().isEmpty());
+    assertUnreadable();
+  }
+
+  /** Marks the outermost packets that have a DSCP with CE, which must then reach the other pod. */
+  private static void assertMarkedOnTheUplink(int dscp, int outerDscp) {
+    var table = "table inet tos { chain c { type filter hook %s priority 300; %s; }; }";
+    lab.netns("edge1")
+        .nft(
+            table.formatted(
+                "postrouting",
+                "oifname eth0 ip dscp %d ip ecn ect0 ip ecn set ce".formatted(outerDscp)));
+    lab.netns("edge2-a")
+        .nft(
+            table.formatted(
+                "input",
+                "ip dscp %d ip ecn ce counter; ip6 dscp %1$d ip6 ecn ce counter".formatted(dscp)));
+    try {
+      for (var address : lab.podAddresses("edge2-a")) {
+        fabric.run("edge1-a", "ping", "-c1", "-w20", "-Q" + (dscp << 2 | 2), address);
+      }
+      assertThat(fabric.run("edge2-a", "nft", "list table inet tos")).doesNotContain("packets 0");
+    } finally {
+      lab.netns("edge1").nft("delete table inet tos");
+      lab.netns("edge2-a").nft("delete table inet tos");
+    }
+  }
+
   private static void exchange(Socket from, Socket to) throws IOException {
     var data = new byte[20_000];
     to.setSoTimeout(240_000);

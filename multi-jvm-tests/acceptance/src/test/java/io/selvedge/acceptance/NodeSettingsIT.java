@@ -42,8 +42,7 @@ class NodeSettingsIT {
     }
   }
 
-  private static void restart(LabUnderTest fabric, String node, String settings)
-      throws IOException {
+  static void restart(LabUnderTest fabric, String node, String settings) throws IOException {
     var options = fabric.lab().files().resolve("nodes").resolve(node).resolve("pod.jvmoptions");
     Files.writeString(options, "'-Dselvedge.settings=" + settings + "'");
     fabric.lab().process(node).kill();

@@ -105,6 +105,30 @@ class OverlayNetnsIT {
     }
   }
 
+  /** The first DSCP is that of the probes. */
+  @Test
+  void overlayKeepsTheDscpInsideAndCarriesEcn() {
+    var table = "table inet tos { chain c { type filter hook %s priority 300; %s; }; }\n";
+    var mark = "udp dport %d ip6 dscp 0 ip6 ecn ect0 @nh,0,16 set 0x6030";
+    for (int dscp : List.of(5, 46)) {
+      var count = "ip dscp %d ip ecn ce counter; ip6 dscp %1$d ip6 ecn ce counter".formatted(dscp);
+      edge.host.exec(
+          "nft -f -",
+          table.formatted("postrouting", mark.formatted(HostNetworkSettings.OVERLAY_PORT)));
+      hostEdge.pod.exec("nft -f -", table.formatted("input", count));
+      try {
+        for (boolean v6 : List.of(false, true)) {
+          edge.pod.exec(
+              "ping -c 1 -w 10 -Q %d %s".formatted(dscp << 2 | 2, hostEdge.podAddress(v6)));
+        }
+        assertThat(hostEdge.pod.exec("nft list table inet tos")).doesNotContain("packets 0");
+      } finally {
+        edge.host.exec("nft delete table inet tos");
+        hostEdge.pod.exec("nft delete table inet tos");
+      }
+    }
+  }
+
   @Test
   void flannelPodsKeepTheirAddressesOnAsymmetricAndRelayedPaths() throws Exception {
     for (var cloud : List.of(agent, sending, receiving)) {

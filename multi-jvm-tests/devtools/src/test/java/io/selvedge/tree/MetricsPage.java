@@ -51,6 +51,7 @@ final class MetricsPage {
     * `replayed`: The packet is a duplicate, or was overtaken by more than 1,024 packets (4,032 with the plugin).
     * `unknown-spi`, `no-sa`, `expired`: The packet has no usable security association.
     * `malformed`, `authentication-failed`, `outside-selectors`: The packet is corrupt or forged.
+    * `congestion-experienced`: A router marked a packet that lacks ECN support.
 
     The remaining reasons are internal errors and full queues. The kernel's counts include other programs' tunnels, and `libipsec` has none.
 

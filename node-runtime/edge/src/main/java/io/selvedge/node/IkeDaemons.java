@@ -52,18 +52,23 @@ record IkeDaemons(
   static IkeDaemons of(NodeSettings settings, NodeIdentity identity, Consumer<String> onRepair)
       throws IOException {
     var esp = EspBackend.parse(settings.backend());
+    boolean dscp = settings.copyDscp();
     var key = LocalIkeKeyPair.read(identity.ikeKeyFile(), identity.grant().ikeKey());
     if (identity.grant().isConnector()) {
       var main =
           new CharonSupervisor(
-              CharonSettings.connector(settings.dataDir(), settings.charon()), esp, null, onRepair);
+              CharonSettings.connector(settings.dataDir(), settings.charon()).withCopyDscp(dscp),
+              esp,
+              null,
+              onRepair);
       var workers = new LinkedHashMap<IkeWorkerDaemon, CharonSupervisor>();
       var last = main;
 
       for (var worker : IkeWorkerDaemon.ALL) {
         last =
             new CharonSupervisor(
-                CharonSettings.worker(settings.dataDir(), settings.charon(), worker),
+                CharonSettings.worker(settings.dataDir(), settings.charon(), worker)
+                    .withCopyDscp(dscp),
                 esp,
                 last,
                 onRepair);
@@ -71,11 +76,11 @@ record IkeDaemons(
       }
       return new IkeDaemons(main, null, null, workers, key);
     }
-    var first = CharonSettings.relay(settings.dataDir(), settings.charon());
+    var first = CharonSettings.relay(settings.dataDir(), settings.charon()).withCopyDscp(dscp);
     var relay = new CharonSupervisor(first, esp, null, onRepair);
-    var second = CharonSettings.direct(settings.dataDir(), settings.charon());
+    var second = CharonSettings.direct(settings.dataDir(), settings.charon()).withCopyDscp(dscp);
     var direct = new OnDemandCharon(new CharonSupervisor(second, esp, relay, onRepair), key);
-    var third = CharonSettings.endToEnd(settings.dataDir(), settings.charon());
+    var third = CharonSettings.endToEnd(settings.dataDir(), settings.charon()).withCopyDscp(dscp);
     var endToEnd = new OnDemandCharon(new CharonSupervisor(third, esp, relay, onRepair), key);
     return new IkeDaemons(relay, direct, endToEnd, new LinkedHashMap<>(), key);
   }

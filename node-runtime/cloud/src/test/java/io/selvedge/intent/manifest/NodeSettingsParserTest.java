@@ -19,6 +19,7 @@ class NodeSettingsParserTest {
         "{ settings: { ipsec.backend: userspace, dns: { ttl: 10 seconds, enabled: false } } }",
         "{ settings: { uplinks: [{ device: wwan0, budget: 5000000000 }, { device: a, budget: 2 GiB"
             + " }] } }",
+        "{ settings: { ipsec.copy-dscp: true } }",
         "{ nodeSelector: { selvedge.io/site: a }, settings: { authority.removal-limit: 0.5 } }",
         "{ nodeSelector: { node-role.kubernetes.io/edge: '' }, settings: {} }",
         "{ settings: { reconcile.backoff-max: 5m } }, { settings: { reconcile.backoff-min: 1m } }"
@@ -38,6 +39,7 @@ class NodeSettingsParserTest {
           { settings: { intent.folder: /tmp } }              | [0].settings | intent.folder is not a setting
           { settings: { uplinks: [{ device: a, price: 1 }] } } | [0].settings | unknown field 'price'
           { settings: { lan.announce: maybe } }              | [0].settings | lan.announce
+          { settings: { ipsec.copy-dscp: out } }             | [0].settings | ipsec.copy-dscp
           { settings: { dns.rate: 5 } }                      | [0].settings | rate
           { settings: { cni.bridge: "a; flush ruleset" } }   | [0].settings | must be an interface name
           { settings: [a] }                                  | [0].settings | must be a mapping

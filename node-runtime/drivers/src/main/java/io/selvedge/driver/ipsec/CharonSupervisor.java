@@ -132,12 +132,25 @@ public final class CharonSupervisor {
    * daemon has been started.
    */
   public ActiveEspBackend selection() {
+    var config = config();
+    return config.isEmpty()
+        ? new ActiveEspBackend(configuredEsp, null)
+        : CharonSettings.parseConfig(config);
+  }
+
+  /** Returns the configuration of the most recently started daemon, or an empty string. */
+  private String config() {
     try {
-      return CharonSettings.parseConfig(
-          BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES));
+      return BoundedFileReader.text(settings.configuration(), MAX_CONFIG_BYTES);
     } catch (IOException neverStarted) {
-      return new ActiveEspBackend(configuredEsp, null);
+      return "";
     }
+  }
+
+  /** Returns whether the daemon was started with the settings that only a restart can change. */
+  private boolean hasCurrentSettings() {
+    return selection().satisfies(configuredEsp)
+        && config().contains(CharonSettings.COPY_DSCP_COMMENT) == settings.copyDscp();
   }
 
   /** Returns the backend of {@link #selection}. */
@@ -368,9 +381,9 @@ public final class CharonSupervisor {
   }
 
   /**
-   * Returns whether the running daemon still has its tunnel device and uses the configured ESP
-   * backend. Also returns true if no daemon is running. This method is called every second, so it
-   * caches a cheap check for the current daemon process.
+   * Returns whether the running daemon still has its tunnel device and uses the current settings.
+   * Also returns true if no daemon is running. This method is called every second, so it caches a
+   * cheap check for the current daemon process.
    */
   private boolean isIntact() {
     if (deviceCheck.getAsBoolean()) {
@@ -383,7 +396,7 @@ public final class CharonSupervisor {
     var process = new ProcessInspector(running.pid());
     try {
       var esp = selection();
-      if (!esp.satisfies(configuredEsp)) {
+      if (!hasCurrentSettings()) {
         return false;
       }
       if (configuredEsp == EspBackend.AUTO && esp.hasLostKernel()) {
@@ -422,9 +435,9 @@ public final class CharonSupervisor {
           .join();
       kill(
           running,
-          selection().satisfies(configuredEsp)
+          hasCurrentSettings()
               ? "lost its tunnel device " + settings.device()
-              : "uses a different ESP backend than ipsec.backend specifies");
+              : "was started with another value of ipsec.backend or ipsec.copy-dscp");
       return false;
     }
     var process = new ProcessInspector(running.pid());

@@ -184,6 +184,8 @@ final class ViciLoadConnRequest {
           child(
               selectors,
               connection.initiator() && !daemon.isEndToEnd() && name.equals(connection.child()));
+      // The default is "out". With "yes", any router could overwrite the inner DSCP.
+      child.put("copy_dscp", daemon.copyDscp() ? "out" : "no");
       if (esp == EspBackend.KERNEL) {
         XfrmChildConfig.add(child, owner, selectors.remote(), daemon.interfaceId());
       } else {

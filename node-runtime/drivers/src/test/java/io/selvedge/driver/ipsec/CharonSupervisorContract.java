@@ -35,6 +35,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the IPsec backend contract against real charon daemons in network namespaces that are joined
@@ -51,6 +53,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
   private CharonSupervisor rightCharon;
   private CharonIpsecBackend left;
   private CharonIpsecBackend right;
+  private String rightAddress = "10.9.0.2";
 
   /** Returns the ESP backend under test, which the left node uses. */
   abstract EspBackend esp();
@@ -71,11 +74,13 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
 
   private static void address(CharonNamespace namespace, int number) throws IOException {
     namespace.ip("address", "add", "10.9.0." + number + "/24", "dev", "wan");
+    namespace.ip("address", "add", "fd09::" + number + "/64", "dev", "wan", "nodad");
     namespace.ip("link", "set", "wan", "up");
     namespace.ip("link", "add", "selvedge0", "type", "bridge");
     namespace.ip("link", "set", "selvedge0", "up");
     namespace.ip("address", "add", "10.50." + number + ".1/32", "dev", "selvedge0");
     namespace.ip("address", "add", "100.71.0." + number + "/32", "dev", "selvedge0");
+    namespace.ip("address", "add", "fd50:" + number + "::1/128", "dev", "selvedge0", "nodad");
   }
 
   @AfterAll
@@ -164,6 +169,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     rightCharon.stop();
     left.close();
     right.close();
+    TosObserver.remove(rightNamespace);
   }
 
   @Override
@@ -249,7 +255,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
 
   @Override
   protected IpAddress rightAddress() {
-    return IpAddress.parse("10.9.0.2");
+    return IpAddress.parse(rightAddress);
   }
 
   @Test
@@ -342,6 +348,65 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
     route(rightNamespace, "100.71.0.2");
 
     leftNamespace.assertEchoes(rightNamespace, "10.50.2.1", 3, dir);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"10.9.0.2", "fd09::2"})
+  void carriesEcnAndAppliesEachChangeOfCopyDscp(String outerAddress) throws IOException {
+    rightAddress = outerAddress;
+    var observer = new TosObserver(leftNamespace, rightNamespace, outerAddress.contains(":"));
+    for (boolean copy : List.of(true, false)) {
+      var settings = settings("left", leftNamespace).withCopyDscp(copy);
+      assertThat(new CharonSupervisor(settings, esp()).ensureRunning()).as("restarted").isTrue();
+      leftCharon = new CharonSupervisor(settings, esp());
+      assertThat(leftCharon.ensureRunning()).as("restarted without a change").isFalse();
+      left.close();
+      left = new CharonIpsecBackend(leftCharon, List.of(LEFT_KEY));
+      connectBothFamilies();
+
+      observer.sendEachCombination();
+
+      var expected = TosObserver.expected(esp(), peerEsp(), copy);
+      untilAsserted(
+          () -> assertThat(observer.seen()).containsExactlyInAnyOrderElementsOf(expected));
+    }
+    if (peerEsp() == EspBackend.USERSPACE) {
+      untilAsserted(() ->
+          assertThat(EspDropCounters.read(List.of(rightCharon.settings())))
+              .containsKey("congestion-experienced"));
+    }
+  }
+
+  /** Unlike single pings, a transfer passes the offloads. */
+  @Test
+  void signalsCongestionToTcpUnlessAnEndUsesLibipsec() throws IOException {
+    connectBothFamilies();
+    var observer = new TosObserver(leftNamespace, rightNamespace, false);
+    observer.congestTheLink();
+
+    for (var server : List.of("10.50.2.1", "[fd50:2::1]")) {
+      long before = observer.signalsToTcp();
+      leftNamespace.assertEchoes(rightNamespace, server, 1, dir);
+      assertThat(observer.signalsToTcp() > before)
+          .isEqualTo(esp() != EspBackend.LIBIPSEC && peerEsp() != EspBackend.LIBIPSEC);
+    }
+  }
+
+  private void connectBothFamilies() throws IOException {
+    var here = cidrs("10.50.1.0/24", "fd50:1::/64");
+    var there = cidrs("10.50.2.0/24", "fd50:2::/64");
+    var initiator = connection("left", LEFT_KEY, "right", RIGHT_KEY.publicKey(), true, here, there);
+    apply(left, LEFT_KEY.publicKey(), initiator);
+    apply(
+        right,
+        RIGHT_KEY.publicKey(),
+        connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, there, here));
+    left.initiate(initiator);
+    untilAsserted(() -> assertThat(left.listSas()).anyMatch(IkeSaQueries::isUsable));
+    route(leftNamespace, "10.50.1.1");
+    route(rightNamespace, "10.50.2.1");
+    leftNamespace.ip("route", "replace", "fd50::/16", "dev", "ipsec0", "src", "fd50:1::1");
+    rightNamespace.ip("route", "replace", "fd50::/16", "dev", "ipsec0", "src", "fd50:2::1");
   }
 
   @Test

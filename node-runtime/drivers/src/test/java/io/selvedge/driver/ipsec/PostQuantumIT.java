@@ -266,7 +266,8 @@ class PostQuantumIT {
                   natPort,
                   220,
                   220,
-                  "ipsec0"),
+                  "ipsec0",
+                  false),
               EspBackend.USERSPACE);
       charon.ensureRunning();
       backend = new CharonIpsecBackend(charon, List.of(key));

@@ -26,7 +26,7 @@ public final class HelmSettings {
 
   /** The settings that are neither identity nor paths, and that the pods do not depend on. */
   private static final String ALLOWED =
-      "\\w+-port|interface|uplinks|nat64-prefix|disabled-checks|ipsec.backend|cni.bridge|services.enabled"
+      "\\w+-port|interface|uplinks|nat64-prefix|disabled-checks|ipsec.(backend|copy-dscp)|cni.bridge|services.enabled"
           + "|connector.(transport|proxy)|(lan|outbox|reconcile|dns)\\.(?!resolv-conf).*|authority.(api-port|removal-limit|services)";
 
   private HelmSettings() {}

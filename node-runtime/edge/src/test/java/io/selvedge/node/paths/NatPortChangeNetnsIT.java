@@ -140,7 +140,8 @@ class NatPortChangeNetnsIT {
               like.natPort(),
               like.table(),
               like.tablePriority(),
-              like.device());
+              like.device(),
+              like.copyDscp());
       var charon = new CharonSupervisor(settings, EspBackend.USERSPACE);
       resources.add(charon::stop);
       charon.ensureRunning();

@@ -35,6 +35,7 @@ class NodeSettingsTest {
                 2551,
                 "selvedge0",
                 "auto",
+                false,
                 Path.of("/usr/sbin/charon-systemd"),
                 Path.of("/etc/cni/net.d"),
                 "cni0",
