@@ -110,7 +110,7 @@ static void matches_known_answers_with_full_nonces(void) {
 }
 
 // No test can send 2^32 packets. Nonces are unique if each IV has the whole sequence number, and if
-// data and control packets count up together, also across a carry into each bit.
+// data and control packets count up together, also across each power of two.
 static void derives_the_iv_from_every_bit_of_the_sequence_number(void) {
     struct sa *sa = add(tunnel(false, SPI));
     uint8_t plaintext[32] = {[31] = IPPROTO_IPIP};

@@ -107,7 +107,7 @@ class OverlayNetnsIT {
 
   /** The first DSCP is that of the probes. */
   @Test
-  void overlayKeepsTheDscpInsideAndCarriesEcn() {
+  void overlayKeepsTheDscpInsideAndForwardsEcn() {
     var table = "table inet tos { chain c { type filter hook %s priority 300; %s; }; }\n";
     var mark = "udp dport %d ip6 dscp 0 ip6 ecn ect0 @nh,0,16 set 0x6030";
     for (int dscp : List.of(5, 46)) {

@@ -191,7 +191,7 @@ public final class Mutations {
     if (process.exitValue() == 0) {
       return "";
     }
-    // Any other failure, such as a compiler's warning, says nothing about the tests.
+    // Any other failure, such as a compiler's warning, shows nothing about the tests.
     var text = Files.readString(output);
     return Pattern.compile("\\w+: Assertion .*|runtime error: .*|\\w+Sanitizer: [\\w -]+")
         .matcher(text)

@@ -352,7 +352,7 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
 
   @ParameterizedTest
   @ValueSource(strings = {"10.9.0.2", "fd09::2"})
-  void carriesEcnAndAppliesEachChangeOfCopyDscp(String outerAddress) throws IOException {
+  void forwardsEcnAndAppliesEachChangeOfCopyDscp(String outerAddress) throws IOException {
     rightAddress = outerAddress;
     var observer = new TosObserver(leftNamespace, rightNamespace, outerAddress.contains(":"));
     for (boolean copy : List.of(true, false)) {
