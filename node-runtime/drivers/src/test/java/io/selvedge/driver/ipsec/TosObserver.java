@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Sends pings through a tunnel, changes their outer headers as a router would, and observes the
@@ -17,12 +18,22 @@ record TosObserver(CharonNamespace sender, CharonNamespace receiver, boolean out
   private static final int ROUTER_DSCP = 8;
   private static final Pattern SEEN = Pattern.compile("packets [1-9].* comment \"(.*)\"");
 
-  /** The values of the ECN field, in numerical order. */
+  /** The values of the ECN field. */
   private enum Ecn {
-    NOT_ECT,
-    ECT_1,
-    ECT_0,
-    CE
+    NOT_ECT(0),
+    ECT_1(1),
+    ECT_0(2),
+    CE(3);
+
+    final int bits;
+
+    Ecn(int bits) {
+      this.bits = bits;
+    }
+
+    static Ecn of(int bits) {
+      return Stream.of(values()).filter(each -> each.bits == bits).findFirst().orElseThrow();
+    }
   }
 
   /**
@@ -33,8 +44,7 @@ record TosObserver(CharonNamespace sender, CharonNamespace receiver, boolean out
   private record Ping(boolean v6, Ecn sent, Ecn arriving, int length) {
     static final List<Ping> ALL =
         IntStream.range(0, 32)
-            .mapToObj(
-                i -> new Ping(i >= 16, Ecn.values()[i / 4 % 4], Ecn.values()[i % 4], 100 + 4 * i))
+            .mapToObj(i -> new Ping(i >= 16, Ecn.of(i / 4 % 4), Ecn.of(i % 4), 100 + 4 * i))
             .toList();
 
     String describe(String header, int dscp, Ecn ecn) {
@@ -87,18 +97,18 @@ record TosObserver(CharonNamespace sender, CharonNamespace receiver, boolean out
         for (var ecn : Ecn.values()) {
           var rule = "%s %s dscp %d %2$s ecn %d counter comment \"%s\"\n";
           rules.append(
-              rule.formatted(esp, outer, dscp, ecn.ordinal(), ping.describe("outer", dscp, ecn)));
+              rule.formatted(esp, outer, dscp, ecn.bits, ping.describe("outer", dscp, ecn)));
           rules.append(
               rule.formatted(
                   plain,
                   ping.v6 ? "ip6" : "ip",
                   dscp,
-                  ecn.ordinal(),
+                  ecn.bits,
                   ping.describe("inner", dscp, ecn)));
         }
       }
       // "ip6 ecn set" writes at an odd offset, which recent kernels refuse.
-      int tos = ROUTER_DSCP << 2 | ping.arriving.ordinal();
+      int tos = ROUTER_DSCP << 2 | ping.arriving.bits;
       rules.append(
           outerV6
               ? "%s @nh,0,16 set %d\n".formatted(esp, 0x6000 | tos << 4)
@@ -106,7 +116,7 @@ record TosObserver(CharonNamespace sender, CharonNamespace receiver, boolean out
       pings.append(
           "ping -q -c 1 -W 0.1 -Q %d -s %d %s || [ $? = 1 ]\n"
               .formatted(
-                  POD_DSCP << 2 | ping.sent.ordinal(),
+                  POD_DSCP << 2 | ping.sent.bits,
                   ping.length - (ping.v6 ? 48 : 28),
                   ping.v6 ? "fd50:2::1" : "10.50.2.1"));
     }
