@@ -109,12 +109,12 @@ class OverlayNetnsIT {
   @Test
   void overlayKeepsTheDscpInsideAndForwardsEcn() {
     var table = "table inet tos { chain c { type filter hook %s priority 300; %s; }; }\n";
-    var mark = "udp dport %d ip6 dscp 0 ip6 ecn ect0 @nh,0,16 set 0x6030";
+    var mark =
+        "udp dport %d ip6 dscp 0 ip6 ecn ect0 @nh,0,16 set 0x6030"
+            .formatted(HostNetworkSettings.OVERLAY_PORT);
     for (int dscp : List.of(5, 46)) {
       var count = "ip dscp %d ip ecn ce counter; ip6 dscp %1$d ip6 ecn ce counter".formatted(dscp);
-      edge.host.exec(
-          "nft -f -",
-          table.formatted("postrouting", mark.formatted(HostNetworkSettings.OVERLAY_PORT)));
+      edge.host.exec("nft -f -", table.formatted("postrouting", mark));
       hostEdge.pod.exec("nft -f -", table.formatted("input", count));
       try {
         for (boolean v6 : List.of(false, true)) {
