@@ -87,6 +87,103 @@ static void matches_known_answers(void) {
     }
 }
 
+// Scapy has encrypted these too. The vectors above leave most bytes of the nonce and the AAD zero.
+static void matches_known_answers_with_full_nonces(void) {
+    add(tunnel(true, SPI));
+    add(tunnel(false, SPI))->esp.sequence = 0xfedcba97;
+    struct buffer *frame =
+        from_hex(&expected[0], FRAME_HEADER_LENGTH,
+                 "4500001f00010000401163cc0a0001010a00020100010002000b2471616263");
+    struct buffer *control =
+        from_hex(&expected[1], 0,
+                 "01020304fedcba985e1ec0defedcba98ccdfd002c352ce7fecb346a31551b344e0d3b1c1b695a987"
+                 "6585b19a73d39287fcc3ec172e45ab2c3af0f328be86e3840ef520e8");
+    struct buffer *random_iv =
+        from_hex(&expected[2], 0,
+                 "01020304fedcba998192a3b4c5d6e7f8ac1d20fce879f5eec02e1cd036c6a99dd1f4f1dd25cf7cd0"
+                 "8a08be19743e9889e920dbfcd21f39eb828a0f4868a987fe87d88d3a");
+    transmit(frame->data, frame->length, true);
+    expect_for(DROP_NONE, control);
+    expect_for(DROP_NONE, random_iv);
+    assert(sent_count == 1 && equal(&sent[0], control));
+    assert(equal(&delivered[0], frame) && equal(&delivered[1], frame));
+}
+
+// No test can send 2^32 packets. Nonces are unique if each IV has the whole sequence number, and if
+// data and control packets count up together, also across each power of two.
+static void derives_the_iv_from_every_bit_of_the_sequence_number(void) {
+    struct sa *sa = add(tunnel(false, SPI));
+    uint8_t plaintext[32] = {[31] = IPPROTO_IPIP};
+    segment(plaintext, false, IPPROTO_UDP, 0, 0, 2);
+    for (int each = 2 * 2; each < 2 * 32; each++) {
+        uint32_t first = (UINT32_C(1) << each / 2) - 2;
+        sa->esp.sequence = first - 1;
+        sent_count = 0;
+        for (uint32_t i = 0; i < 4; i++) {
+            bool control = (each + i) % 2;
+            assert(sad_move(&path.sad, sa, &sa->config.id.local,
+                            &(struct endpoint){address("::1"), (uint16_t)i}));
+            send_packet(2, control);
+            datapath_flush(&path);
+            assert(sent_count == i + 1 && load32(sent[i].data + 4) == first + i);
+            assert(load64(sent[i].data + 8) == (control ? 0x5e1ec0de00000000u : 0) + first + i);
+            assert(control || equal(&sent[i], seal(first + i, plaintext, sizeof plaintext)));
+        }
+    }
+}
+
+static void depends_on_every_bit_of_the_key_and_the_salt(void) {
+    for (size_t length = 20; length <= sizeof KEY; length += 8) {
+        reset();
+        struct sa_config outbound = tunnel(false, SPI), inbound = tunnel(true, SPI);
+        assert(sad_add(&path.sad, &outbound, KEY, length));
+        send_packet(1, false);
+        datapath_flush(&path);
+        for (size_t bit = 0; bit < 8 * sizeof KEY; bit++) {
+            uint8_t key[sizeof KEY];
+            memcpy(key, KEY, sizeof key);
+            key[bit / 8] ^= (uint8_t)(1 << bit % 8);
+            assert(sad_add(&path.sad, &inbound, key, length));
+            expect_for(bit < 8 * length ? DROP_AUTHENTICATION : DROP_NONE, &sent[0]);
+            sad_remove(&path.sad, sad_find(&path.sad, &inbound.id));
+        }
+    }
+}
+
+// AddressSanitizer has these functions, but GCC lacks their header.
+size_t __sanitizer_get_allocated_size(const volatile void *block);
+int __sanitizer_install_malloc_and_free_hooks(void (*allocated)(const volatile void *, size_t),
+                                              void (*freed)(const volatile void *));
+
+static const uint8_t SECRET[] = "a key of 16 byteSALT";
+static volatile bool scans_freed_memory; // The compiler assumes that free calls no hook.
+static volatile size_t freed_secrets;
+
+static void ignore_allocation(const volatile void *block, size_t size) {}
+
+static void scan_for_secrets(const volatile void *block) {
+    size_t size = scans_freed_memory ? __sanitizer_get_allocated_size(block) : 0;
+    for (size_t at = 0; at + 4 <= size; at++) {
+        const uint8_t *word = (const uint8_t *)block + at;
+        freed_secrets += !memcmp(word, SECRET, 4) || !memcmp(word, SECRET + 16, 4);
+    }
+}
+
+static void erases_keys_before_it_frees_their_memory(void) {
+    struct sa_config outbound = tunnel(false, SPI), inbound = tunnel(true, SPI);
+    assert(__sanitizer_install_malloc_and_free_hooks(ignore_allocation, scan_for_secrets));
+    scans_freed_memory = true;
+    assert(sad_add(&path.sad, &outbound, SECRET, 20) && sad_add(&path.sad, &inbound, SECRET, 20));
+    sad_remove(&path.sad, sad_find(&path.sad, &outbound.id));
+    reset();
+    assert(freed_secrets == 0);
+
+    uint8_t *volatile unerased = copy(SECRET, 20); // shows that the scan works
+    free(unerased);
+    assert(freed_secrets == 2);
+    scans_freed_memory = false;
+}
+
 static void never_repeats_a_nonce(void) {
     struct sa *sa = add(tunnel(false, SPI));
     for (size_t i = 0; i < 400; i++) {
@@ -377,6 +474,51 @@ static void coalescing_changes_no_packet(void) {
     }
 }
 
+// Full-sized segments reach the limit of an IP packet before MAX_SEGMENTS.
+static void coalesces_no_more_than_an_ip_packet_holds(void) {
+    for (int each = 0; each < 4 * 50; each++) {
+        bool v6 = each & 1;
+        uint8_t protocol = each & 2 ? IPPROTO_TCP : IPPROTO_UDP;
+        size_t size = 1400 - (size_t)each / 4, count = 64;
+        delivered_count = 0;
+        for (size_t i = 0; i < count; i++) {
+            struct buffer *next = &expected[i];
+            struct ip_packet packet;
+            next->length = segment(next->data, v6, protocol, (uint16_t)i, i * size, size);
+            assert(ip_parse(next->data, next->length, &packet));
+            coalescer_add(&path.coalescer, &packet);
+            assert(path.coalescer.packet.length <= IP_MAX_LENGTH);
+        }
+        coalescer_flush(&path.coalescer);
+        assert(delivered_count == 2 && split_delivered(actual) == count);
+        for (size_t i = 0; i < count; i++) {
+            assert(equal(&actual[i], &expected[i]));
+        }
+    }
+}
+
+// A pod could otherwise change its addresses after the firewall has checked them.
+static void refuses_offloads_that_start_inside_the_ip_header(void) {
+    add(tunnel(false, SPI));
+    for (int each = 0; each < 4; each++) {
+        bool v6 = each & 1;
+        uint8_t frame[200];
+        size_t length = segment(frame + FRAME_HEADER_LENGTH, v6, IPPROTO_UDP, 0, 0, 50);
+        for (uint16_t start = 0, header = v6 ? 40 : 20; start <= header; start++) {
+            struct virtio_net_hdr offload = {.flags = VIRTIO_NET_HDR_F_NEEDS_CSUM,
+                                             .gso_type = each & 2 ? VIRTIO_NET_HDR_GSO_UDP_L4 : 0,
+                                             .gso_size = 1000,
+                                             .csum_start = start,
+                                             .csum_offset = 6};
+            path.drops[DROP_MALFORMED] = sent_count = 0;
+            transmit(memcpy(frame, &offload, sizeof offload), sizeof offload + length, false);
+            datapath_flush(&path);
+            assert(path.drops[DROP_MALFORMED] == (start < header) &&
+                   sent_count == (start == header));
+        }
+    }
+}
+
 static void completes_partial_checksums(void) {
     uint8_t frame[100], *ip = frame + FRAME_HEADER_LENGTH;
     struct virtio_net_hdr offload = {
@@ -543,11 +685,137 @@ static void bounds_the_held_packets(void) {
     assert(path.held_count == 0 && path.drops[DROP_UNKNOWN_SPI] == 1);
 }
 
+// Writes a frame with a UDP packet that has a TOS, and returns the frame.
+static struct buffer *with_tos(struct buffer *frame, bool v6, uint8_t tos, uint16_t id,
+                               size_t payload) {
+    uint8_t *ip = (uint8_t *)memset(frame->data, 0, FRAME_HEADER_LENGTH) + FRAME_HEADER_LENGTH;
+    size_t length = segment(ip, v6, IPPROTO_UDP, id, 0, payload);
+    store16(ip, v6 ? 0x6000 | tos << 4 | 0xf : 0x4500 | tos);
+    finish(ip, length);
+    frame->length = FRAME_HEADER_LENGTH + length;
+    return frame;
+}
+
+static void send_with_tos(bool v6, uint8_t tos, uint16_t id) {
+    struct buffer *frame = with_tos(&actual[0], v6, tos, id, 10);
+    transmit(frame->data, frame->length, false);
+}
+
+static void copies_ecn_always_and_dscp_on_request(void) {
+    for (int each = 0; each < 4; each++) {
+        bool v6 = each & 1, copy_dscp = each & 2;
+        reset();
+        add(tunnel(false, SPI))->config.copy_dscp = copy_dscp;
+        for (int i = 0; i < 512; i++) { // two packets with each ECN field for each DSCP
+            send_with_tos(v6, (uint8_t)(i / 2), 0);
+        }
+        datapath_flush(&path);
+        assert(sent_count == 512 && batch_count == 256);
+        for (int i = 0; i < 512; i++) {
+            assert(sent_tos[i] == (copy_dscp ? i / 2 : i / 2 % 4));
+        }
+        send_with_tos(v6, 0x20, 0);
+        send_with_tos(v6, 0xb8, 0);
+        datapath_flush(&path);
+        assert(batch_count == 256u + 1 + copy_dscp);
+    }
+}
+
+static void decapsulates_ecn_and_keeps_the_inner_dscp(void) {
+    enum { NOT_ECT = 0, ECT_1 = 1, ECT_0 = 2, CE = 3, DROP = -1 };
+    // Figure 4 of RFC 6040, with a row for each inner field and a column for each outer one.
+    static const int order[4] = {NOT_ECT, ECT_0, ECT_1, CE};
+    static const int table[4][4] = {{NOT_ECT, NOT_ECT, NOT_ECT, DROP},
+                                    {ECT_0, ECT_0, ECT_1, CE},
+                                    {ECT_1, ECT_1, ECT_1, CE},
+                                    {CE, CE, CE, CE}};
+    add(tunnel(false, SPI));
+    add(tunnel(true, SPI))->config.copy_dscp = true;
+    for (int each = 0; each < 2 * 16 * 64; each++) {
+        int row = each % 4, column = each / 4 % 4, dscp = each / 32, result = table[row][column];
+        bool v6 = each & 16;
+        sent_count = delivered_count = 0;
+        send_with_tos(v6, (uint8_t)(dscp << 2 | order[row]), 0);
+        datapath_flush(&path);
+        received_tos = (uint8_t)(~(unsigned)dscp << 2 | order[column]);
+        expect_for(result == DROP ? DROP_CONGESTION : DROP_NONE, &sent[0]);
+        assert(
+            result == DROP ||
+            equal(&delivered[0], with_tos(&actual[0], v6, (uint8_t)(dscp << 2 | result), 0, 10)));
+    }
+}
+
+static void keeps_every_header_checksum_as_valid_as_it_was(void) {
+    for (int id = 0; id <= UINT16_MAX; id++) {
+        uint8_t ip[32];
+        struct ip_packet packet;
+        size_t length = segment(ip, false, IPPROTO_UDP, (uint16_t)id, 0, 2);
+        for (int each = 0; each < 8; each++) {
+            bool corrupt = each & 4;
+            ip[1] = each & 1 ? ECN_ECT_1 : ECN_ECT_0;
+            finish(ip, length);
+            ip[8] ^= corrupt;
+            assert(ip_parse(ip, length, &packet));
+            assert(ip_decapsulate_ecn(&packet, each & 2 ? ECN_ECT_1 : ECN_CE));
+            assert((plain_sum(0, ip, 20) == 0xffff) == !corrupt);
+        }
+    }
+}
+
+static void coalesces_no_marked_packet_with_unmarked_ones(void) {
+    for (int v6 = 0; v6 <= 1; v6++) {
+        reset();
+        add(tunnel(false, SPI));
+        add(tunnel(true, SPI));
+        for (uint16_t i = 0; i < 6; i++) {
+            send_with_tos(v6, ECN_ECT_0, i);
+        }
+        datapath_flush(&path);
+        for (uint16_t i = 0; i < 6; i++) {
+            received_tos = i / 2 == 1 ? ECN_CE : ECN_ECT_0;
+            receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+            with_tos(&expected[i], v6, received_tos, i, 10);
+        }
+        datapath_flush(&path);
+        assert(delivered_count == 3 && split_delivered(actual) == 6);
+        for (size_t i = 0; i < 6; i++) {
+            assert(
+                !memcmp(actual[i].data, expected[i].data + FRAME_HEADER_LENGTH, actual[i].length));
+        }
+    }
+}
+
+static void keeps_the_tos_of_held_packets_and_fragments(void) {
+    path.holds = true;
+    struct buffer *frame = with_tos(&expected[0], true, 0xb8 | ECN_ECT_0, 0, 1200);
+    store16(frame->data + FRAME_HEADER_LENGTH + 2, 0xffff); // completes NARROW_FLOW_LABEL
+    transmit(frame->data, frame->length, false);
+    uint32_t spi = sad_reserve_spi(&path.sad);
+    add(tunnel(false, spi))->config.copy_dscp = true;
+    datapath_release(&path, NOW);
+    datapath_flush(&path);
+    assert(sent_count == 2 && sent_tos[0] == 0xba && sent_tos[1] == 0xba);
+
+    for (size_t i = 0; i < 2; i++) {
+        received_tos = i == 0 ? ECN_CE : ECN_ECT_0;
+        receive_from(peer(4500), sent[i].data, sent[i].length, NOW);
+    }
+    add(tunnel(true, spi));
+    datapath_release(&path, NOW);
+    datapath_flush(&path);
+    assert(split_delivered(actual) == 2);
+    assert(load32(actual[0].data) == 0x6bbfffff && load32(actual[1].data) == 0x6bafffff);
+}
+
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
 int main(void) {
     setbuf(stdout, NULL);
     RUN(matches_known_answers);
+    RUN(matches_known_answers_with_full_nonces);
+    RUN(derives_the_iv_from_every_bit_of_the_sequence_number);
+    RUN(depends_on_every_bit_of_the_key_and_the_salt);
+    RUN(erases_keys_before_it_frees_their_memory);
     RUN(never_repeats_a_nonce);
     RUN(drops_replayed_packets);
     RUN(drops_truncated_and_altered_packets);
@@ -560,6 +828,8 @@ int main(void) {
     RUN(batches_only_what_one_system_call_can_send);
     RUN(segments_and_coalesces);
     RUN(coalescing_changes_no_packet);
+    RUN(coalesces_no_more_than_an_ip_packet_holds);
+    RUN(refuses_offloads_that_start_inside_the_ip_header);
     RUN(completes_partial_checksums);
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);
@@ -567,5 +837,10 @@ int main(void) {
     RUN(holds_packets_until_their_sas_exist);
     RUN(bounds_the_held_packets);
     RUN(fragments_only_packets_for_narrow_paths);
+    RUN(copies_ecn_always_and_dscp_on_request);
+    RUN(decapsulates_ecn_and_keeps_the_inner_dscp);
+    RUN(keeps_every_header_checksum_as_valid_as_it_was);
+    RUN(coalesces_no_marked_packet_with_unmarked_ones);
+    RUN(keeps_the_tos_of_held_packets_and_fragments);
     sad_clear(&path.sad);
 }

@@ -21,6 +21,7 @@ class NodeSettingsParserTest {
             + " }] } }",
         "{ settings: { uplink-rate: auto, uplinks: [{ device: a, rate: 9.5 Mbit/s }] } }",
         "{ settings: { uplink-rate: 64kbit, uplinks: [{ device: a, rate: off }] } }",
+        "{ settings: { ipsec.copy-dscp: true } }",
         "{ nodeSelector: { selvedge.io/site: a }, settings: { authority.removal-limit: 0.5 } }",
         "{ nodeSelector: { node-role.kubernetes.io/edge: '' }, settings: {} }",
         "{ settings: { reconcile.backoff-max: 5m } }, { settings: { reconcile.backoff-min: 1m } }"
@@ -43,6 +44,7 @@ class NodeSettingsParserTest {
           { settings: { uplinks: [{ device: a, rate: 1MB }] } } | [0].settings | entry for a: rate must be
           { settings: { uplink-rate: 1kbit } }               | [0].settings | from 64kbit
           { settings: { lan.announce: maybe } }              | [0].settings | lan.announce
+          { settings: { ipsec.copy-dscp: out } }             | [0].settings | ipsec.copy-dscp
           { settings: { dns.rate: 5 } }                      | [0].settings | rate
           { settings: { cni.bridge: "a; flush ruleset" } }   | [0].settings | must be an interface name
           { settings: [a] }                                  | [0].settings | must be a mapping
