@@ -54,9 +54,15 @@ public final class UplinkRateEstimator {
   private long lateSince = Long.MAX_VALUE;
   private long congestedAt;
   private long nextCutAt;
+
+  /** The number of cuts since the replies have become late. */
   private int cuts;
+
   private double sentBeforeCuts;
+
+  /** The longest round-trip time that was normal when the link was last idle, or 0. */
   private double idleThreshold;
+
   private long trialMillis = FIRST_TRIAL_MILLIS;
   private double peakDelay;
   private double sentWithoutDelay;
@@ -149,17 +155,12 @@ public final class UplinkRateEstimator {
       congestedAt = now;
       trialMillis = Math.min(2 * trialMillis, 600_000);
     } else if (active) {
-      // The growth starts slowly near the rate of the last cut, and reaches tenfold after 6 s. It
-      // is
-      // slower on a long path, which shows an excess later.
+      // The growth starts slowly near the rate of the last cut, and reaches tenfold after 6 s.
+      // It is slower on a long path, which shows an excess later.
       double growth =
           rate < 0.7 * sentBeforeCuts ? 1 : Math.min(1, Math.pow((now - congestedAt) / 5e3, 2));
-      rate =
-          Math.min(
-              MAX_RATE,
-              rate
-                  * Math.exp(
-                      0.35 * growth * Math.min(elapsed, 300) / (roundTrip + CONFIRM_MILLIS)));
+      double rounds = Math.min(elapsed, 300) / (roundTrip + CONFIRM_MILLIS);
+      rate = Math.min(MAX_RATE, rate * Math.exp(0.35 * growth * rounds));
     }
   }
 
@@ -175,7 +176,8 @@ public final class UplinkRateEstimator {
       cuts++;
     } else if (delay > peakDelay - MIN_MARGIN_MILLIS) {
       rate = Math.max(floor, sent / 2);
-      if (++cuts > MAX_CUTS) { // The cuts have not helped, so the delay has another cause.
+      // If cuts do not help, the delay has another cause, unless a flood displaces most probes.
+      if (recent.size() > 2 && ++cuts > MAX_CUTS) {
         rate = sentBeforeCuts;
         cuts = 0;
         clearBaseline();

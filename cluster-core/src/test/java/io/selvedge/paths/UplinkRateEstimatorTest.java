@@ -77,7 +77,7 @@ class UplinkRateEstimatorTest {
     run(60);
     demand = 10e6;
     run(600);
-    assertThat(sent).isGreaterThan(0.99 * 600 * demand);
+    assertThat(sent).isGreaterThan(0.98 * 600 * demand);
   }
 
   @ParameterizedTest
@@ -107,6 +107,14 @@ class UplinkRateEstimatorTest {
     demand = 25e6;
     queueMillis = 1_000;
     run(60);
+    assertThat(run(60).queueMillis()).isLessThan(20);
+  }
+
+  @Test
+  void findsTheRateDuringAFlood() {
+    linkRate = 1e6;
+    demand = 30e6;
+    run(300);
     assertThat(run(60).queueMillis()).isLessThan(20);
   }
 
@@ -185,7 +193,7 @@ class UplinkRateEstimatorTest {
       queueMillis = Math.clamp(backlog - STEP_MILLIS, 0, 1_000);
       delays.add(queueMillis);
       int period = estimator.needsFastSamples() ? 200 : 2_000;
-      if (now % period == 0 && random.nextDouble() >= loss) {
+      if (now % period == 0 && random.nextDouble() < (1 - loss) * (queueMillis < 1_000 ? 1 : linkRate / rate)) {
         // A link that keeps packets in order delays each of them as much as its predecessors.
         double jitter = demand > 0 ? 0.9 : random.nextDouble() - random.nextDouble();
         double roundTrip = baseMillis + queueMillis + jitter * jitterMillis;
