@@ -22,7 +22,8 @@
 enum { IKE_PORT = 500, NAT_KEEPALIVE = 0xff, NON_ESP_MARKER_LENGTH = 4 };
 enum { REPORT_SECONDS = 60, MAX_SLEEP_SECONDS = 3600, PORT_ATTEMPTS = 8 };
 
-// The packets that one source may process before the others get their turn.
+// The packets that one source may process before the others get their turn. The data queues of
+// the device divide this number among them.
 enum { TURN_PACKETS = 256 };
 
 // The sources of packets, in the order of their turns. Each IPv6 socket follows its IPv4 socket.
@@ -32,8 +33,8 @@ enum source {
     CONTROL4,
     CONTROL6,
     TUN_CONTROL,
-    TUN_DATA,
-    DATA4,
+    TUN_DATA, // the first of them
+    DATA4 = TUN_DATA + TUN_DATA_QUEUES,
     DATA6,
     WAKEUP,
     SOURCES
@@ -127,18 +128,31 @@ static void send_batch(const struct batch *batch) {
 }
 
 static void deliver_frame(uint8_t *frame, size_t length, size_t packets) {
-    if (write(loop.tun.data, frame, length) < 0) {
+    if (write(loop.tun.queues[0], frame, length) < 0) {
         loop.path.drops[DROP_OUTPUT] += packets;
     }
 }
 
-static void read_tun(int fd, bool control) {
-    for (size_t packets = 0; packets < TURN_PACKETS;) {
+static bool is_data_queue(enum source source) {
+    return source >= TUN_DATA && source < DATA4;
+}
+
+static int descriptor_of(enum source source) {
+    return source == WAKEUP        ? loop.wakeup
+           : source == TUN_CONTROL ? loop.tun.queues[TUN_DATA_QUEUES]
+           : is_data_queue(source) ? loop.tun.queues[source - TUN_DATA]
+                                   : loop.sockets[source].fd;
+}
+
+static void read_tun(int fd, bool control, size_t share) {
+    for (size_t packets = 0; packets < share;) {
         ssize_t length = read(fd, loop.frame, sizeof loop.frame);
         if (length < 0) {
             if (errno == EBADFD) { // The agent notices this too, and restarts the daemon.
-                report("the device %s was deleted", loop.config.device);
                 epoll_ctl(loop.epoll, EPOLL_CTL_DEL, fd, NULL);
+                if (fd == loop.tun.queues[0]) {
+                    report("the device %s was deleted", loop.config.device);
+                }
             }
             return;
         }
@@ -188,11 +202,13 @@ static void read_socket(const struct udp_socket *socket) {
     } while (count == UDP_RECEIVE_BATCH && packets < TURN_PACKETS);
 }
 
-static void take_turn(enum source source) {
+static void take_turn(enum source source, size_t busy_queues) {
     if (source == WAKEUP) {
         eventfd_read(loop.wakeup, &(eventfd_t){0});
-    } else if (source == TUN_CONTROL || source == TUN_DATA) {
-        read_tun(source == TUN_CONTROL ? loop.tun.control : loop.tun.data, source == TUN_CONTROL);
+    } else if (source == TUN_CONTROL) {
+        read_tun(descriptor_of(source), true, TURN_PACKETS);
+    } else if (is_data_queue(source)) {
+        read_tun(descriptor_of(source), false, TURN_PACKETS / busy_queues);
     } else {
         read_socket(&loop.sockets[source]);
     }
@@ -259,12 +275,14 @@ void loop_run(void) {
         clock_gettime(CLOCK_MONOTONIC, &now);
         loop.now = (uint64_t)now.tv_sec;
         bool ready[SOURCES] = {false};
+        size_t busy_queues = 0;
         for (int i = 0; i < count; i++) {
             ready[events[i].data.u32] = true;
+            busy_queues += is_data_queue(events[i].data.u32);
         }
         for (enum source source = 0; source < SOURCES; source++) {
             if (ready[source]) {
-                take_turn(source);
+                take_turn(source, busy_queues);
             }
         }
     }
@@ -302,10 +320,7 @@ static void open_sockets(void) {
 
 static bool watch_sources(void) {
     for (enum source source = 0; source < SOURCES; source++) {
-        int fd = source == WAKEUP        ? loop.wakeup
-                 : source == TUN_CONTROL ? loop.tun.control
-                 : source == TUN_DATA    ? loop.tun.data
-                                         : loop.sockets[source].fd;
+        int fd = descriptor_of(source);
         struct epoll_event event = {.events = EPOLLIN, .data.u32 = source};
         if (fd >= 0 && epoll_ctl(loop.epoll, EPOLL_CTL_ADD, fd, &event) != 0) {
             return false;
@@ -325,8 +340,8 @@ bool loop_open(const struct loop_config *config) {
         report("failed to create the device %s: %m", config->device);
         return false;
     }
-    if (!tun_add_control_queue(&loop.tun, config->device)) {
-        report("probes share a queue with data, because selecting a queue with eBPF failed: %m");
+    if (!tun_add_queues(&loop.tun, config->device)) {
+        report("probes and all pods share a queue, because selecting a queue with eBPF failed: %m");
     }
     open_sockets();
     loop.path.send = send_batch;
