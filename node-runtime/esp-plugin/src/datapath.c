@@ -154,8 +154,17 @@ size_t datapath_encrypt(struct datapath *path, uint8_t *frame, size_t length, bo
     return count;
 }
 
-static bool contains(const struct selectors *selectors, const struct address *address) {
-    return prefix_match(selectors->prefixes, selectors->count, address) >= 0;
+static int match(const struct selectors *selectors, const struct address *address) {
+    return prefix_match(selectors->prefixes, selectors->count, address);
+}
+
+// Takes the length of the selector that contains the address. In each SA for fabric addresses, one
+// side's selector is a single address. A node also has the first host address of its pod CIDR,
+// which is assumed to have at most 256 addresses because a connector's selector is wider.
+static bool may_be_pod(const struct address *address, int length) {
+    int bits = (int)address_bits(address), host_bits = bits - length < 8 ? bits - length : 8;
+    uint64_t last = address->v6 ? address->low : address->high >> 32;
+    return last % (1u << host_bits) > 1;
 }
 
 // Follows RFC 4303, 3.4, and RFC 4301, 5.2.
@@ -193,11 +202,14 @@ static enum drop decrypt(struct datapath *path, uint8_t *datagram, size_t length
         payload.next_header != next_header_for(&packet)) {
         return DROP_MALFORMED;
     }
-    if (!contains(&sa->config.sources, &packet.source) ||
-        !contains(&sa->config.destinations, &packet.destination)) {
+    int source = match(&sa->config.sources, &packet.source);
+    int destination = match(&sa->config.destinations, &packet.destination);
+    if (source < 0 || destination < 0) {
         return DROP_SELECTOR;
     }
-    coalescer_add(&path->coalescer, &packet);
+    coalescer_add(&path->coalescer, &packet,
+                  may_be_pod(&packet.source, source) &&
+                      may_be_pod(&packet.destination, destination));
     return DROP_NONE;
 }
 

@@ -349,7 +349,8 @@ bool loop_open(const struct loop_config *config) {
     loop.path.peer_moved = config->peer_moved;
     loop.path.coalescer.deliver = deliver_frame;
     loop.path.coalescer.tcp = loop.tun.tcp_offload;
-    loop.path.coalescer.udp_port = loop.tun.udp_offload ? config->nested_port : 0;
+    loop.path.coalescer.udp = loop.tun.udp_offload;
+    loop.path.coalescer.nested_port = config->nested_port;
     if (loop.epoll < 0 || loop.wakeup < 0 || !watch_sources() || !sad_init(&loop.path.sad)) {
         report("failed to set up the data path: %m");
         return false;

@@ -113,7 +113,7 @@ void segmenter_next(struct segmenter *segmenter, uint8_t *buffer) {
         uint8_t *tcp = buffer + segmenter->transport;
         store32(tcp + TCP_SEQUENCE, load32(tcp + TCP_SEQUENCE) + (uint32_t)sent);
         if (segmenter_peek(segmenter) > 0) {
-            tcp[TCP_FLAGS] &= (uint8_t) ~(TCP_FIN | TCP_PSH);
+            tcp[TCP_FLAGS] &= (uint8_t)~(TCP_FIN | TCP_PSH);
         }
     }
     update_headers(&segment, segmenter->protocol, segmenter->transport);
@@ -123,7 +123,7 @@ void segmenter_next(struct segmenter *segmenter, uint8_t *buffer) {
 // Returns the offset of the payload if the packet may be joined with others, or else 0. The kernel
 // trusts the checksums of a joined packet, so they are verified here.
 static size_t find_joinable_payload(const struct coalescer *coalescer,
-                                    const struct ip_packet *packet) {
+                                    const struct ip_packet *packet, bool between_pods) {
     size_t transport = packet->header_length;
     const uint8_t *header = packet->data + transport;
     size_t payload = find_payload(packet, packet->protocol, transport);
@@ -132,8 +132,9 @@ static size_t find_joinable_payload(const struct coalescer *coalescer,
     }
     bool tcp = packet->protocol == IPPROTO_TCP && coalescer->tcp &&
                (header[TCP_FLAGS] & ~TCP_PSH) == TCP_ACK;
-    bool udp = packet->protocol == IPPROTO_UDP && coalescer->udp_port != 0 &&
-               load16(header + UDP_DESTINATION) == coalescer->udp_port &&
+    uint16_t port = load16(header + UDP_DESTINATION);
+    bool udp = packet->protocol == IPPROTO_UDP && coalescer->udp && port != 0 &&
+               (between_pods || port == coalescer->nested_port) &&
                load16(header + UDP_LENGTH) == packet->length - transport &&
                load16(header + UDP_CHECKSUM) != 0;
     if (!tcp && !udp) {
@@ -184,9 +185,9 @@ static bool continues_frame(const struct coalescer *coalescer, const struct ip_p
             equal_between(a, b, TCP_URGENT, headers - packet->header_length));
 }
 
-void coalescer_add(struct coalescer *coalescer, const struct ip_packet *packet) {
+void coalescer_add(struct coalescer *coalescer, const struct ip_packet *packet, bool between_pods) {
     struct ip_packet *joined = &coalescer->packet;
-    size_t headers = find_joinable_payload(coalescer, packet);
+    size_t headers = find_joinable_payload(coalescer, packet, between_pods);
     size_t payload = packet->length - headers;
     if (headers > 0 && continues_frame(coalescer, packet, headers)) {
         memcpy(joined->data + joined->length, packet->data + headers, payload);

@@ -44,8 +44,8 @@ void segmenter_next(struct segmenter *segmenter, uint8_t *buffer);
 
 // Joins consecutive segments of one flow, so that they pass the kernel as one packet.
 struct coalescer {
-    bool tcp;          // whether to join TCP segments
-    uint16_t udp_port; // the destination port of the UDP datagrams to join, or 0
+    bool tcp, udp;        // whether the device accepts joined packets of the protocol
+    uint16_t nested_port; // the UDP port whose datagrams are also joined between nodes, or 0
     void (*deliver)(uint8_t *frame, size_t length, size_t packets);
 
     size_t count; // the packets in the frame
@@ -54,6 +54,7 @@ struct coalescer {
     uint8_t frame[FRAME_MAX_LENGTH];
 };
 
-// Copies a packet. It is delivered, in order, at the latest by the next coalescer_flush.
-void coalescer_add(struct coalescer *coalescer, const struct ip_packet *packet);
+// Copies a packet. It is delivered, in order, at the latest by the next coalescer_flush. Other UDP
+// than that between pods is not joined, because the firewall's flood limits count a frame once.
+void coalescer_add(struct coalescer *coalescer, const struct ip_packet *packet, bool between_pods);
 void coalescer_flush(struct coalescer *coalescer);

@@ -98,7 +98,7 @@ static int load_queue_selector(void) {
     load.prog_type = BPF_PROG_TYPE_SOCKET_FILTER;
     load.insn_cnt = sizeof program / sizeof *program;
     load.insns = (uintptr_t)program;
-    load.license = (uintptr_t) "GPL";
+    load.license = (uintptr_t)"GPL";
     return (int)syscall(SYS_bpf, BPF_PROG_LOAD, &load, sizeof load);
 }
 

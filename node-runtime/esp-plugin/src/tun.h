@@ -14,8 +14,9 @@ enum { TUN_CONTROL_PRIORITY = 0x5e1e0000 };
 // regularly spaced addresses spread. The control queue follows the data queues.
 enum { TUN_DATA_QUEUES = 31, TUN_QUEUES, TUN_QUEUE_FRAMES = 256 };
 
-// A packet with the priority TUN_DATA_PRIORITY + (N << TUN_QUEUE_SHIFT) enters data queue N instead.
-// A nested tunnel thus keeps its pods apart, although all its packets have one source address.
+// A packet with the priority TUN_DATA_PRIORITY + (N << TUN_QUEUE_SHIFT) enters data queue N
+// instead. A nested tunnel thus keeps its pods apart, although all its packets have one source
+// address.
 enum { TUN_DATA_PRIORITY = 0x5e1d0000, TUN_QUEUE_SHIFT = 8 };
 
 // The descriptors are nonblocking. They read and write frames as described in offload.h.

@@ -109,8 +109,8 @@ static void reset(void) {
     path.send = record_batch;
     path.peer_moved = record_move;
     path.coalescer.deliver = record_frame;
-    path.coalescer.tcp = true;
-    path.coalescer.udp_port = 2;
+    path.coalescer.tcp = path.coalescer.udp = true;
+    path.coalescer.nested_port = 2;
     sent_count = batch_count = delivered_count = moved_count = 0;
 }
 

@@ -300,7 +300,7 @@ static void round_trip(bool v6, uint8_t protocol, size_t payload, size_t size, b
     add(tunnel(false, SPI));
     add(tunnel(true, SPI));
     path.coalescer.tcp = coalesce;
-    path.coalescer.udp_port = coalesce ? 2 : 0;
+    path.coalescer.udp = coalesce;
     bool tcp = protocol == IPPROTO_TCP;
     size_t header = v6 ? 40 : 20, count = (payload + size - 1) / size;
     static uint8_t frame[FRAME_MAX_LENGTH];
@@ -364,8 +364,8 @@ static void coalescing_changes_no_packet(void) {
             delivered_count = 0;
             if (ip_parse(expected[0].data, length, &packets[0]) &&
                 ip_parse(expected[1].data, length, &packets[1])) {
-                coalescer_add(&path.coalescer, &packets[0]);
-                coalescer_add(&path.coalescer, &packets[1]);
+                coalescer_add(&path.coalescer, &packets[0], false);
+                coalescer_add(&path.coalescer, &packets[1], false);
                 coalescer_flush(&path.coalescer);
                 assert(split_delivered(actual) == 2);
                 for (size_t i = 0; i < 2; i++) {
@@ -545,6 +545,61 @@ static void bounds_the_held_packets(void) {
 
 #define RUN(test) (reset(), test(), puts("passed: " #test))
 
+static void joins_udp_only_between_pods_or_for_the_nested_port(void) {
+    static const struct {
+        const char *source, *destination;
+        uint16_t port;
+        size_t frames;
+    } cases[] = {
+        {"10.0.1.2", "10.0.2.2", 9, 1},
+        {"fd00:1::2", "fd00:2::100:2", 9, 1},
+        {"10.0.1.2", "10.0.2.2", 0, 3},
+        {"10.0.1.2", "10.0.2.1", 9, 3}, // a node's address in its pod CIDR
+        {"10.0.1.1", "10.0.2.2", 9, 3},
+        {"fd00:1::2", "fd00:2::1", 9, 3},
+        {"10.0.1.2", "10.0.3.129", 9, 3},
+        {"10.0.1.2", "10.0.3.130", 9, 1},
+        {"100.64.0.7", "100.65.0.9", 7946, 3}, // from the fabric CIDR to this node
+        {"100.65.0.7", "100.64.0.9", 7946, 3}, // from an edge to the fabric CIDR
+        {"100.64.0.7", "100.65.0.9", 2, 1},
+    };
+    struct prefix sources[] = {{address("10.0.1.0"), 24},
+                               {address("fd00:1::"), 64},
+                               {address("100.64.0.0"), 16},
+                               {address("100.65.0.7"), 32}};
+    struct prefix destinations[] = {{address("10.0.0.0"), 16},
+                                    {address("10.0.3.128"), 25},
+                                    {address("fd00:2::"), 64},
+                                    {address("100.64.0.0"), 16},
+                                    {address("100.65.0.9"), 32}};
+    for (size_t i = 0; i < 2 * sizeof cases / sizeof *cases; i++) {
+        reset();
+        path.coalescer.udp = i % 2; // Linux 6.1 and earlier refuse joined datagrams.
+        for (int inbound = 0; inbound <= 1; inbound++) {
+            struct sa_config config = tunnel(inbound, SPI);
+            config.sources = (struct selectors){sources, 4};
+            config.destinations = (struct selectors){destinations, 5};
+            add(config);
+        }
+        struct address from = address(cases[i / 2].source), to = address(cases[i / 2].destination);
+        for (uint16_t id = 0; id < 3; id++) {
+            uint8_t frame[200] = {}, *ip = frame + FRAME_HEADER_LENGTH;
+            size_t length = segment(ip, from.v6, IPPROTO_UDP, id, 0, 64);
+            address_store(&from, ip + (from.v6 ? 8 : 12));
+            address_store(&to, ip + (from.v6 ? 24 : 16));
+            store16(ip + (from.v6 ? 42 : 22), cases[i / 2].port);
+            finish(ip, length);
+            transmit(frame, FRAME_HEADER_LENGTH + length, false);
+        }
+        datapath_flush(&path);
+        for (size_t each = 0; each < sent_count; each++) {
+            receive_from(peer(4500), sent[each].data, sent[each].length, NOW);
+        }
+        datapath_flush(&path);
+        assert(delivered_count == (i % 2 ? cases[i / 2].frames : 3));
+    }
+}
+
 int main(void) {
     setbuf(stdout, NULL);
     RUN(matches_known_answers);
@@ -560,6 +615,7 @@ int main(void) {
     RUN(batches_only_what_one_system_call_can_send);
     RUN(segments_and_coalesces);
     RUN(coalescing_changes_no_packet);
+    RUN(joins_udp_only_between_pods_or_for_the_nested_port);
     RUN(completes_partial_checksums);
     RUN(drops_its_own_datagrams);
     RUN(bounds_the_segments_of_a_frame);
