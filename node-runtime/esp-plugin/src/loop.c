@@ -17,7 +17,7 @@
 
 #include "bytes.h"
 #include "datapath.h"
-#include "tun.h"
+#include "sender.h"
 
 enum { IKE_PORT = 500, NAT_KEEPALIVE = 0xff, NON_ESP_MARKER_LENGTH = 4 };
 enum { REPORT_SECONDS = 60, MAX_SLEEP_SECONDS = 3600, PORT_ATTEMPTS = 8 };
@@ -71,6 +71,8 @@ static struct {
 
     // Used only by the loop's thread.
     uint64_t now, next_report, reported_drops;
+    int queue; // the data queue that was read last
+    struct sender senders[2];
     struct datapath path;
     struct udp_receiver receiver;
     uint8_t frame[FRAME_MAX_LENGTH];
@@ -122,10 +124,11 @@ bool loop_send_ike(const struct udp_datagrams *message) {
 
 static void send_batch(const struct batch *batch) {
     bool v6 = batch->remote.address.v6;
-    enum source source = batch->control || loop.sockets[DATA4 + v6].fd < 0 ? CONTROL4 : DATA4;
     struct udp_datagrams datagrams = {batch->local,  batch->remote,       (uint8_t *)batch->data,
                                       batch->length, batch->segment_size, batch->tos};
-    loop.path.drops[DROP_OUTPUT] += udp_send(&loop.sockets[source + v6], &datagrams);
+    loop.path.drops[DROP_OUTPUT] += batch->control || loop.sockets[DATA4 + v6].fd < 0
+                                        ? udp_send(&loop.sockets[CONTROL4 + v6], &datagrams)
+                                        : sender_send(&loop.senders[v6], loop.queue, datagrams);
 }
 
 static void deliver_frame(uint8_t *frame, size_t length, size_t packets) {
@@ -210,6 +213,7 @@ static void take_turn(enum source source, size_t busy_queues) {
     } else if (source == TUN_CONTROL) {
         read_tun(descriptor_of(source), true, TURN_PACKETS);
     } else if (is_data_queue(source)) {
+        loop.queue = (int)(source - TUN_DATA);
         read_tun(descriptor_of(source), false, TURN_PACKETS / busy_queues);
     } else {
         read_socket(&loop.sockets[source]);
@@ -312,6 +316,8 @@ static void open_sockets(void) {
     loop.config.ike_port = open_port(&loop.sockets[IKE4], loop.config.ike_port);
     loop.config.nat_port = open_port(&loop.sockets[CONTROL4], loop.config.nat_port);
     for (int v6 = 0; v6 <= 1; v6++) {
+        loop.senders[v6].shared = &loop.sockets[DATA4 + v6];
+        loop.senders[v6].nested = loop.config.nat_port == loop.config.nested_port;
         if (loop_has_family(v6) &&
             !udp_open_data(&loop.sockets[DATA4 + v6], &loop.sockets[CONTROL4 + v6], v6,
                            loop.config.offload)) {
@@ -368,6 +374,8 @@ void loop_close(void) {
     for (enum source source = 0; source < SOURCES; source++) {
         udp_close(&loop.sockets[source]);
     }
+    sender_close(&loop.senders[0]);
+    sender_close(&loop.senders[1]);
     tun_close(&loop.tun);
     close(loop.wakeup);
     close(loop.epoll);

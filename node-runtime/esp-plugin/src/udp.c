@@ -107,6 +107,19 @@ bool udp_open_data(struct udp_socket *data, const struct udp_socket *control, bo
     return true;
 }
 
+bool udp_open_sending(struct udp_socket *socket, const struct udp_socket *data, bool v6) {
+    // The kernel asks any socket of a port whether to join datagrams, and copies broadcasts to all.
+    if (open_socket(socket, v6, data->port, data->segmentation, true)) {
+        set_option(socket->fd, SOL_SOCKET, SO_RCVBUF, 0);
+    }
+    return socket->fd >= 0;
+}
+
+void udp_set_class(const struct udp_socket *socket, bool v6, uint8_t tos, int priority) {
+    set_option(socket->fd, v6 ? SOL_IPV6 : SOL_IP, v6 ? IPV6_TCLASS : IP_TOS, tos);
+    set_option(socket->fd, SOL_SOCKET, SO_PRIORITY, priority);
+}
+
 void udp_close(struct udp_socket *socket) {
     int error = errno;
     if (socket->fd >= 0) {

@@ -39,6 +39,12 @@ bool udp_open(struct udp_socket *socket, bool v6, uint16_t port, bool offload);
 bool udp_open_data(struct udp_socket *data, const struct udp_socket *control, bool v6,
                    bool offload);
 
+// Opens a further socket on the port of udp_open_data, which receives nothing. Fails like udp_open.
+bool udp_open_sending(struct udp_socket *socket, const struct udp_socket *data, bool v6);
+
+// Sets the TOS and priority of datagrams whose own TOS is 0. Any other resets an IPv4 priority.
+void udp_set_class(const struct udp_socket *socket, bool v6, uint8_t tos, int priority);
+
 void udp_close(struct udp_socket *socket);
 
 // Sends without blocking. Returns the number of datagrams that were not sent, and then sets errno.
