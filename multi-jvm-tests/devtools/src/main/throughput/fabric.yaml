@@ -4,7 +4,7 @@ metadata: { name: bench }
 spec:
   clusterCIDRs: [10.244.0.0/16]
   serviceCIDRs: [10.96.0.0/16]
-  connectors: [{ node: cloud1, publicAddresses: [10.99.1.2] }]
+  connectors: [{ node: cloud1, publicAddresses: [10.99.2.2] }]
 ---
 apiVersion: fabedge.io/v1alpha1
 kind: Community
@@ -20,7 +20,7 @@ apiVersion: v1
 kind: Node
 metadata: { name: cloud1, labels: { node-role.kubernetes.io/connector: "", selvedge.io/site: cloud } }
 spec: { podCIDRs: [10.244.0.0/24] }
-status: { addresses: [{ type: InternalIP, address: 10.99.1.2 }] }
+status: { addresses: [{ type: InternalIP, address: 10.99.2.2 }] }
 ---
 apiVersion: v1
 kind: Node
@@ -48,6 +48,6 @@ status: { addresses: [{ type: InternalIP, address: 10.99.2.14 }] }
 ---
 apiVersion: v1
 kind: Node
-metadata: { name: edge5, labels: { node-role.kubernetes.io/edge: "", selvedge.io/site: remote } }
+metadata: { name: edge5, labels: { node-role.kubernetes.io/edge: "", selvedge.io/site: plant } }
 spec: { podCIDRs: [10.244.5.0/24] }
-status: { addresses: [{ type: InternalIP, address: 10.99.3.15 }] }
+status: { addresses: [{ type: InternalIP, address: 10.99.2.15 }] }

@@ -1,19 +1,18 @@
-# The lab of `selvedge bench throughput`, which also attaches the other candidates to the LAN of site plant.
+# The lab of `selvedge bench throughput`, which also attaches the other candidates to its LAN.
+# The connector is on this LAN too, so that relayed and direct paths use equal links.
 apiVersion: selvedge.io/v1alpha1
 kind: Lab
 metadata: { name: throughput }
 spec:
   sites:
-    - { name: cloud, nat: false, subnet: 10.99.1.0/24 }
     - { name: plant, nat: false, subnet: 10.99.2.0/24 }
-    - { name: remote, nat: false, subnet: 10.99.3.0/24 }
   nodes:
-    - { name: cloud1, site: cloud, address: 10.99.1.2 }
+    - { name: cloud1, site: plant, address: 10.99.2.2 }
     - { name: edge1, site: plant, address: 10.99.2.11 }
     - { name: edge2, site: plant, address: 10.99.2.12 }
     - { name: edge3, site: plant, address: 10.99.2.13 }
     - { name: edge4, site: plant, address: 10.99.2.14 }
-    - { name: edge5, site: remote, address: 10.99.3.15 }
+    - { name: edge5, site: plant, address: 10.99.2.15 }
   pods:
     - { name: edge1-a, node: edge1 }
     - { name: edge2-a, node: edge2 }

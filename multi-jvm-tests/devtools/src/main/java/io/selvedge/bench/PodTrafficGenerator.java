@@ -13,7 +13,9 @@ import java.nio.channels.Selector;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -70,23 +72,26 @@ record PodTrafficGenerator(Netns sender, Netns receiver, String address, List<Ne
   /**
    * Returns the CPU seconds for a million small UDP datagrams. One thread sends and receives them,
    * and sends only as fast as they arrive, so that none is lost.
+   *
+   * @param flows the number of flows that take turns, with one datagram each
    */
-  double cpuSecondsPerMillionPackets() throws IOException {
+  double cpuSecondsPerMillionPackets(int flows) throws IOException {
     var processes = processes();
     var buffer = ByteBuffer.allocateDirect(UDP_BYTES);
-    try (var out = sender.inside(DatagramChannel::open);
-        var in = receiver.inside(DatagramChannel::open);
+    var senders = new ArrayList<DatagramChannel>();
+    try (var in = receiver.inside(DatagramChannel::open);
         var selector = Selector.open()) {
-      in.bind(new InetSocketAddress(address, UDP_PORT));
-      out.connect(in.getLocalAddress());
-      in.connect(out.getLocalAddress())
+      in.bind(new InetSocketAddress(address, UDP_PORT))
           .configureBlocking(false)
           .register(selector, SelectionKey.OP_READ);
-      // After a reply, connection tracking treats the flow as established.
-      out.write(buffer.clear());
-      requireReadable(selector);
-      in.read(buffer.clear());
-      in.write(buffer.clear());
+      while (senders.size() < flows) {
+        senders.add(sender.inside(DatagramChannel::open));
+        // After a reply, connection tracking treats the flow as established.
+        senders.getLast().connect(in.getLocalAddress()).write(buffer.clear());
+        requireReadable(selector);
+        var source = Objects.requireNonNull(in.receive(buffer.clear()));
+        in.send(buffer.clear(), source);
+      }
 
       long sent = 0;
       long received = 0;
@@ -95,16 +100,20 @@ record PodTrafficGenerator(Netns sender, Netns receiver, String address, List<Ne
       while (System.nanoTime() < end) {
         if (sent - received + BURST <= WINDOW) {
           for (int i = 0; i < BURST; i++, sent++) {
-            out.write(buffer.clear());
+            senders.get((int) (sent % flows)).write(buffer.clear());
           }
         } else {
           requireReadable(selector);
         }
-        while (in.read(buffer.clear()) > 0) {
+        while (in.receive(buffer.clear()) != null) {
           received++;
         }
       }
       return (cpuSeconds(processes) - before) / received * 1e6;
+    } finally {
+      for (var channel : senders) {
+        channel.close();
+      }
     }
   }
 

@@ -7,7 +7,6 @@ import io.selvedge.lab.Await;
 import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabException;
 import io.selvedge.lab.Netns;
-import io.selvedge.lab.NetworkPartition;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,13 +17,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalDouble;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
  * Compares userspace tunnels between two pods in alternating rounds. The hosts of every candidate
- * are on the same LAN bridge; only the relayed path is longer. Each ratio is calculated within a
- * round, so that changes in the host's speed cancel out.
+ * are on the same LAN bridge, including the connector of the relayed path. Each ratio is calculated
+ * within a round, so that changes in the host's speed cancel out.
  *
  * <p>The cost of Selvedge's rules is measured by copying them to two hosts without a tunnel, whose
  * own variation would hide it. A build without the ESP plugin runs libipsec as its userspace
@@ -34,6 +33,7 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     implements Benchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int ROUNDS = 7;
+  private static final int INTERLEAVED_FLOWS = 32;
 
   /** A way to connect two pods. The suffix completes the names of its measurements. */
   enum Candidate {
@@ -57,6 +57,17 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
 
     boolean measuresBulk() {
       return compareTo(WIREGUARD) <= 0;
+    }
+  }
+
+  /** The quotient of two measurements, which is omitted if either is missing. */
+  private record Ratio(String name, String label, String dividend, String divisor) {
+    Optional<BenchmarkMeasurement> of(Map<String, Double> values) {
+      var above = values.get(dividend);
+      var below = values.get(divisor);
+      return above == null || below == null
+          ? Optional.empty()
+          : Optional.of(new BenchmarkMeasurement(name, label, Unit.RATIO, above / below));
     }
   }
 
@@ -103,7 +114,9 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
           new LabPath("edge3", "edge4", "lan", "libipsec", List.of("edge3", "edge4")));
     }
     var candidates = new LinkedHashMap<Candidate, PodTrafficGenerator>();
-    lab.cut(NetworkPartition.of("edge1", "edge5"));
+    var lan = lab.netns("box-plant");
+    isolatePort(lan, lab.netns("edge1"));
+    isolatePort(lan, lab.netns("edge5"));
     for (var each : paths.entrySet()) {
       for (var node : each.getValue().nodes()) {
         selectBackend(build, lab, node, each.getValue().esp());
@@ -113,7 +126,6 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     paths.values().forEach(path -> await(lab, path));
 
     progress.print("starting the other candidates");
-    var lan = lab.netns("box-plant");
     lan.nft("flush ruleset"); // The lab's counters would add to the cost of every packet.
     candidates.put(Candidate.NEBULA, new BaselineHostPair(lab, lan, 1).nebula());
     candidates.put(Candidate.WIREGUARD, new BaselineHostPair(lab, lan, 2).wireguard(wireguard));
@@ -125,39 +137,37 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
       candidates.put(
           Candidate.MANY_TUNNELS, new BaselineHostPair(lab, lan, 6).plugin(plugin, 2_000));
     }
-    for (var router : List.of("wan", "box-cloud", "box-plant", "box-remote")) {
-      for (var link :
-          lab.netns(router)
-              .runOrThrow("ip", "-brief", "link", "show", "type", "veth")
-              .lines()
-              .toList()) {
-        splitBatches(lab.netns(router), link.substring(0, link.indexOf('@')));
-      }
+    for (var link :
+        lan.runOrThrow("ip", "-brief", "link", "show", "type", "veth").lines().toList()) {
+      splitBatches(lan, link.substring(0, link.indexOf('@')));
     }
     for (var traffic : candidates.values()) {
       traffic.hosts().forEach(host -> splitBatches(host, "eth0"));
       traffic.receiver().runOrThrow("iperf3", "--server", "--daemon");
-      var _ = traffic.cpuSecondsPerMillionPackets(); // warms up
+      var _ = traffic.cpuSecondsPerMillionPackets(1); // warms up
     }
 
     var rounds = new ArrayList<List<BenchmarkMeasurement>>();
     for (int round = 1; round <= ROUNDS; round++) {
       var bulk = new LinkedHashMap<Candidate, PodTrafficGenerator.Bulk>();
       var packets = new LinkedHashMap<Candidate, Double>();
+      var interleaved = new LinkedHashMap<Candidate, Double>();
       for (var each : candidates.entrySet()) {
         var path = paths.get(each.getKey());
         if (path != null) {
           await(lab, path);
         }
-        packets.put(each.getKey(), each.getValue().cpuSecondsPerMillionPackets());
+        packets.put(each.getKey(), each.getValue().cpuSecondsPerMillionPackets(1));
         if (each.getKey().measuresBulk()) {
+          interleaved.put(
+              each.getKey(), each.getValue().cpuSecondsPerMillionPackets(INTERLEAVED_FLOWS));
           bulk.put(each.getKey(), each.getValue().bulk(lab.files().resolve("ping.log")));
         }
         if (path != null && !path.isEffective(lab)) {
           throw new LabException("the traffic left " + path + " during the measurement");
         }
       }
-      var measurements = measurements(bulk, packets);
+      var measurements = measurements(bulk, packets, interleaved);
       progress.print(
           "measurement %d of %d: %s"
               .formatted(
@@ -175,10 +185,13 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
   /**
    * Returns the measurements of one round.
    *
-   * @param packets the CPU seconds for a million small packets
+   * @param packets the CPU seconds for a million small packets in bursts of one flow
+   * @param interleaved the same for packets of many flows, which no tunnel can coalesce
    */
   static List<BenchmarkMeasurement> measurements(
-      Map<Candidate, PodTrafficGenerator.Bulk> bulk, Map<Candidate, Double> packets) {
+      Map<Candidate, PodTrafficGenerator.Bulk> bulk,
+      Map<Candidate, Double> packets,
+      Map<Candidate, Double> interleaved) {
     var all = new ArrayList<BenchmarkMeasurement>();
     bulk.forEach((of, result) ->
         all.add(
@@ -187,7 +200,15 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
         all.add(
             value(
                 "cpuPerMillionPackets",
-                "CPU time per million packets",
+                "CPU time per million packets in bursts",
+                of,
+                Unit.SECONDS,
+                seconds)));
+    interleaved.forEach((of, seconds) ->
+        all.add(
+            value(
+                "cpuPerMillionInterleavedPackets",
+                "CPU time per million interleaved packets",
                 of,
                 Unit.SECONDS,
                 seconds)));
@@ -210,32 +231,40 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     var values =
         all.stream()
             .collect(Collectors.toMap(BenchmarkMeasurement::name, BenchmarkMeasurement::value));
+    var ratios = new ArrayList<Ratio>();
     for (var other : List.of(Candidate.WIREGUARD, Candidate.LIBIPSEC, Candidate.NEBULA)) {
-      ratio(values, "cpuPerGiB", "cpuPerGiB" + other.suffix)
-          .ifPresent(ratio ->
-              all.add(
-                  new BenchmarkMeasurement(
-                      "cpuPerGiBRatioTo" + other.suffix,
-                      "CPU time per GiB, ratio to " + other.label,
-                      Unit.RATIO,
-                      ratio)));
+      ratios.add(
+          new Ratio(
+              "cpuPerGiBRatioTo" + other.suffix,
+              "CPU time per GiB, ratio to " + other.label,
+              "cpuPerGiB",
+              "cpuPerGiB" + other.suffix));
     }
-    ratio(values, "cpuPerMillionPackets", "cpuPerMillionPacketsWireguard")
-        .ifPresent(ratio ->
-            all.add(
-                new BenchmarkMeasurement(
-                    "cpuPerPacketRatioToWireguard",
-                    "CPU time per packet, ratio to wireguard-go",
-                    Unit.RATIO,
-                    ratio)));
-    ratio(values, "cpuPerMillionPacketsManyTunnels", "cpuPerMillionPacketsTwoTunnels")
-        .ifPresent(ratio ->
-            all.add(
-                new BenchmarkMeasurement(
-                    "cpuPerPacketRatioOfManyTunnels",
-                    "CPU time per packet, ratio of 2,000 tunnels to 2",
-                    Unit.RATIO,
-                    ratio)));
+    ratios.add(
+        new Ratio(
+            "cpuPerGiBRatioOfRelayed",
+            "CPU time per GiB, ratio of relayed to direct",
+            "cpuPerGiBRelayed",
+            "cpuPerGiB"));
+    ratios.add(
+        new Ratio(
+            "cpuPerPacketRatioToWireguard",
+            "CPU time per packet in bursts, ratio to wireguard-go",
+            "cpuPerMillionPackets",
+            "cpuPerMillionPacketsWireguard"));
+    ratios.add(
+        new Ratio(
+            "cpuPerInterleavedPacketRatioToWireguard",
+            "CPU time per interleaved packet, ratio to wireguard-go",
+            "cpuPerMillionInterleavedPackets",
+            "cpuPerMillionInterleavedPacketsWireguard"));
+    ratios.add(
+        new Ratio(
+            "cpuPerPacketRatioOfManyTunnels",
+            "CPU time per packet, ratio of 2,000 tunnels to 2",
+            "cpuPerMillionPacketsManyTunnels",
+            "cpuPerMillionPacketsTwoTunnels"));
+    ratios.forEach(ratio -> ratio.of(values).ifPresent(all::add));
     double plain = Objects.requireNonNull(packets.get(Candidate.PLAIN));
     double rules = Objects.requireNonNull(packets.get(Candidate.RULES)) - plain;
     all.add(
@@ -258,12 +287,19 @@ record ThroughputBenchmark(Path manifests, Path wireguard, ProgressPrinter progr
     return new BenchmarkMeasurement(name + of.suffix, label + ": " + of.label, unit, value);
   }
 
-  private static OptionalDouble ratio(Map<String, Double> values, String dividend, String divisor) {
-    var above = values.get(dividend);
-    var below = values.get(divisor);
-    return above == null || below == null
-        ? OptionalDouble.empty()
-        : OptionalDouble.of(above / below);
+  /**
+   * Stops a host from reaching the other isolated hosts on a bridge, at no cost for each packet.
+   */
+  private static void isolatePort(Netns lan, Netns host) {
+    var index = host.runOrThrow("cat", "/sys/class/net/eth0/iflink").strip() + ": ";
+    var link =
+        lan.runOrThrow("ip", "-oneline", "link")
+            .lines()
+            .filter(line -> line.startsWith(index))
+            .findFirst()
+            .orElseThrow();
+    var port = link.substring(index.length(), link.indexOf('@'));
+    lan.ip(List.of("link set dev %s type bridge_slave isolated on".formatted(port)));
   }
 
   /** Restarts a node with the given value of {@code ipsec.backend}, unless it uses that backend. */

@@ -31,11 +31,14 @@ class ThroughputBenchmarkTest {
   @Test
   void dividesCostOfSelvedgeByCostOfOtherCandidates() {
     bulk.put(Candidate.LIBIPSEC, new Bulk(60, 1, 1));
+    bulk.put(Candidate.RELAYED, new Bulk(15, 1, 1));
     packets.putAll(Map.of(Candidate.TWO_TUNNELS, 10.0, Candidate.MANY_TUNNELS, 11.0));
     assertThat(values())
         .containsEntry("cpuPerGiBRatioToWireguard", 0.5)
         .containsEntry("cpuPerGiBRatioToLibipsec", 0.1)
         .containsEntry("cpuPerPacketRatioToWireguard", 0.25)
+        .containsEntry("cpuPerInterleavedPacketRatioToWireguard", 0.75)
+        .containsEntry("cpuPerGiBRatioOfRelayed", 2.5)
         .containsEntry("cpuPerPacketRatioOfManyTunnels", 1.1)
         .containsEntry("rulesCpuPerMillionPackets", 4.5);
   }
@@ -61,7 +64,8 @@ class ThroughputBenchmarkTest {
   }
 
   private Map<String, Double> values() {
-    return ThroughputBenchmark.measurements(bulk, packets).stream()
+    var interleaved = Map.of(Candidate.SELVEDGE, 30.0, Candidate.WIREGUARD, 40.0);
+    return ThroughputBenchmark.measurements(bulk, packets, interleaved).stream()
         .collect(Collectors.toMap(BenchmarkMeasurement::name, BenchmarkMeasurement::value));
   }
 }
