@@ -196,7 +196,8 @@ class EspPluginQueuesIT {
               port,
               220,
               220,
-              "ipsec0"),
+              "ipsec0",
+              false),
           EspBackend.USERSPACE);
     }
 
