@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests how the ESP plugin queues and coalesces the packets of pods. The right daemon acts as
- * two peers: a remote peer with the pods 10.50.2.0/24, and a LAN peer with the pods 10.50.3.0/24.
+ * Tests how the ESP plugin queues and coalesces the packets of pods. The right daemon acts as two
+ * peers: a remote peer with the pods 10.50.2.0/24, and a LAN peer with the pods 10.50.3.0/24.
  */
 @Tag("kernel")
 class EspPluginQueuesIT {
