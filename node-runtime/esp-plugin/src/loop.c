@@ -17,12 +17,13 @@
 
 #include "bytes.h"
 #include "datapath.h"
-#include "tun.h"
+#include "sender.h"
 
 enum { IKE_PORT = 500, NAT_KEEPALIVE = 0xff, NON_ESP_MARKER_LENGTH = 4 };
 enum { REPORT_SECONDS = 60, MAX_SLEEP_SECONDS = 3600, PORT_ATTEMPTS = 8 };
 
-// The packets that one source may process before the others get their turn.
+// The packets that one source may process before the others get their turn. The data queues of
+// the device divide this number among them.
 enum { TURN_PACKETS = 256 };
 
 // The sources of packets, in the order of their turns. Each IPv6 socket follows its IPv4 socket.
@@ -32,8 +33,8 @@ enum source {
     CONTROL4,
     CONTROL6,
     TUN_CONTROL,
-    TUN_DATA,
-    DATA4,
+    TUN_DATA, // the first of them
+    DATA4 = TUN_DATA + TUN_DATA_QUEUES,
     DATA6,
     WAKEUP,
     SOURCES
@@ -70,6 +71,8 @@ static struct {
 
     // Used only by the loop's thread.
     uint64_t now, next_report, reported_drops;
+    int queue; // the data queue that was read last
+    struct sender senders[2];
     struct datapath path;
     struct udp_receiver receiver;
     uint8_t frame[FRAME_MAX_LENGTH];
@@ -121,25 +124,39 @@ bool loop_send_ike(const struct udp_datagrams *message) {
 
 static void send_batch(const struct batch *batch) {
     bool v6 = batch->remote.address.v6;
-    enum source source = batch->control || loop.sockets[DATA4 + v6].fd < 0 ? CONTROL4 : DATA4;
     struct udp_datagrams datagrams = {batch->local,  batch->remote,       (uint8_t *)batch->data,
                                       batch->length, batch->segment_size, batch->tos};
-    loop.path.drops[DROP_OUTPUT] += udp_send(&loop.sockets[source + v6], &datagrams);
+    loop.path.drops[DROP_OUTPUT] += batch->control || loop.sockets[DATA4 + v6].fd < 0
+                                        ? udp_send(&loop.sockets[CONTROL4 + v6], &datagrams)
+                                        : sender_send(&loop.senders[v6], loop.queue, datagrams);
 }
 
 static void deliver_frame(uint8_t *frame, size_t length, size_t packets) {
-    if (write(loop.tun.data, frame, length) < 0) {
+    if (write(loop.tun.queues[0], frame, length) < 0) {
         loop.path.drops[DROP_OUTPUT] += packets;
     }
 }
 
-static void read_tun(int fd, bool control) {
-    for (size_t packets = 0; packets < TURN_PACKETS;) {
+static bool is_data_queue(enum source source) {
+    return source >= TUN_DATA && source < DATA4;
+}
+
+static int descriptor_of(enum source source) {
+    return source == WAKEUP        ? loop.wakeup
+           : source == TUN_CONTROL ? loop.tun.queues[TUN_DATA_QUEUES]
+           : is_data_queue(source) ? loop.tun.queues[source - TUN_DATA]
+                                   : loop.sockets[source].fd;
+}
+
+static void read_tun(int fd, bool control, size_t share) {
+    for (size_t packets = 0; packets < share;) {
         ssize_t length = read(fd, loop.frame, sizeof loop.frame);
         if (length < 0) {
             if (errno == EBADFD) { // The agent notices this too, and restarts the daemon.
-                report("the device %s was deleted", loop.config.device);
                 epoll_ctl(loop.epoll, EPOLL_CTL_DEL, fd, NULL);
+                if (fd == loop.tun.queues[0]) {
+                    report("the device %s was deleted", loop.config.device);
+                }
             }
             return;
         }
@@ -190,11 +207,14 @@ static void read_socket(const struct udp_socket *socket) {
     } while (count == UDP_RECEIVE_BATCH && packets < TURN_PACKETS);
 }
 
-static void take_turn(enum source source) {
+static void take_turn(enum source source, size_t busy_queues) {
     if (source == WAKEUP) {
         eventfd_read(loop.wakeup, &(eventfd_t){0});
-    } else if (source == TUN_CONTROL || source == TUN_DATA) {
-        read_tun(source == TUN_CONTROL ? loop.tun.control : loop.tun.data, source == TUN_CONTROL);
+    } else if (source == TUN_CONTROL) {
+        read_tun(descriptor_of(source), true, TURN_PACKETS);
+    } else if (is_data_queue(source)) {
+        loop.queue = (int)(source - TUN_DATA);
+        read_tun(descriptor_of(source), false, TURN_PACKETS / busy_queues);
     } else {
         read_socket(&loop.sockets[source]);
     }
@@ -261,12 +281,14 @@ void loop_run(void) {
         clock_gettime(CLOCK_MONOTONIC, &now);
         loop.now = (uint64_t)now.tv_sec;
         bool ready[SOURCES] = {false};
+        size_t busy_queues = 0;
         for (int i = 0; i < count; i++) {
             ready[events[i].data.u32] = true;
+            busy_queues += is_data_queue(events[i].data.u32);
         }
         for (enum source source = 0; source < SOURCES; source++) {
             if (ready[source]) {
-                take_turn(source);
+                take_turn(source, busy_queues);
             }
         }
     }
@@ -294,6 +316,8 @@ static void open_sockets(void) {
     loop.config.ike_port = open_port(&loop.sockets[IKE4], loop.config.ike_port);
     loop.config.nat_port = open_port(&loop.sockets[CONTROL4], loop.config.nat_port);
     for (int v6 = 0; v6 <= 1; v6++) {
+        loop.senders[v6].shared = &loop.sockets[DATA4 + v6];
+        loop.senders[v6].nested = loop.config.nat_port == loop.config.nested_port;
         if (loop_has_family(v6) &&
             !udp_open_data(&loop.sockets[DATA4 + v6], &loop.sockets[CONTROL4 + v6], v6,
                            loop.config.offload)) {
@@ -304,10 +328,7 @@ static void open_sockets(void) {
 
 static bool watch_sources(void) {
     for (enum source source = 0; source < SOURCES; source++) {
-        int fd = source == WAKEUP        ? loop.wakeup
-                 : source == TUN_CONTROL ? loop.tun.control
-                 : source == TUN_DATA    ? loop.tun.data
-                                         : loop.sockets[source].fd;
+        int fd = descriptor_of(source);
         struct epoll_event event = {.events = EPOLLIN, .data.u32 = source};
         if (fd >= 0 && epoll_ctl(loop.epoll, EPOLL_CTL_ADD, fd, &event) != 0) {
             return false;
@@ -327,8 +348,8 @@ bool loop_open(const struct loop_config *config) {
         report("failed to create the device %s: %m", config->device);
         return false;
     }
-    if (!tun_add_control_queue(&loop.tun, config->device)) {
-        report("probes share a queue with data, because selecting a queue with eBPF failed: %m");
+    if (!tun_add_queues(&loop.tun, config->device)) {
+        report("probes and all pods share a queue, because selecting a queue with eBPF failed: %m");
     }
     open_sockets();
     loop.path.send = send_batch;
@@ -336,7 +357,8 @@ bool loop_open(const struct loop_config *config) {
     loop.path.peer_moved = config->peer_moved;
     loop.path.coalescer.deliver = deliver_frame;
     loop.path.coalescer.tcp = loop.tun.tcp_offload;
-    loop.path.coalescer.udp_port = loop.tun.udp_offload ? config->nested_port : 0;
+    loop.path.coalescer.udp = loop.tun.udp_offload;
+    loop.path.coalescer.nested_port = config->nested_port;
     if (loop.epoll < 0 || loop.wakeup < 0 || !watch_sources() || !sad_init(&loop.path.sad)) {
         report("failed to set up the data path: %m");
         return false;
@@ -352,6 +374,8 @@ void loop_close(void) {
     for (enum source source = 0; source < SOURCES; source++) {
         udp_close(&loop.sockets[source]);
     }
+    sender_close(&loop.senders[0]);
+    sender_close(&loop.senders[1]);
     tun_close(&loop.tun);
     close(loop.wakeup);
     close(loop.epoll);
