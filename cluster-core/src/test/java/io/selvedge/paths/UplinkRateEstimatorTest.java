@@ -27,7 +27,7 @@ class UplinkRateEstimatorTest {
 
   private UplinkRateEstimator estimator = new UplinkRateEstimator(true);
   private final SplittableRandom random = new SplittableRandom(1);
-  private final Queue<Reply> replies = new PriorityQueue<>(Comparator.comparing(Reply::at));
+  private final Queue<Reply> replies = new PriorityQueue<>(Comparator.comparingLong(Reply::at));
   private double linkRate = 20e6;
   private double demand;
   private double download;
@@ -184,7 +184,7 @@ class UplinkRateEstimatorTest {
     var delays = new ArrayList<Double>();
     double busyMillis = 0;
     for (long end = now + seconds * 1_000L; now < end; now += STEP_MILLIS) {
-      double rate = Math.min(demand, estimator.rate());
+      double rate = Math.min(demand, (double) estimator.rate());
       sent += rate * STEP_MILLIS / 1e3;
       packets += rate * STEP_MILLIS / 1e3 / packetBits;
       received += download * STEP_MILLIS / 1e3;
@@ -193,9 +193,10 @@ class UplinkRateEstimatorTest {
       queueMillis = Math.clamp(backlog - STEP_MILLIS, 0, 1_000);
       delays.add(queueMillis);
       int period = estimator.needsFastSamples() ? 200 : 2_000;
-      if (now % period == 0 && random.nextDouble() < (1 - loss) * (queueMillis < 1_000 ? 1 : linkRate / rate)) {
+      if (now % period == 0
+          && random.nextDouble() < (1 - loss) * (queueMillis < 1_000 ? 1 : linkRate / rate)) {
         // A link that keeps packets in order delays each of them as much as its predecessors.
-        double jitter = demand > 0 ? 0.9 : random.nextDouble() - random.nextDouble();
+        double jitter = demand > 0 ? 0.9 : random.doubles(2).sum() - 1;
         double roundTrip = baseMillis + queueMillis + jitter * jitterMillis;
         replies.add(new Reply(now + (long) roundTrip, roundTrip));
       }
