@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the shaper's filters and queues on a real kernel. Veth devices stand in for tunnels. */
+/** Tests the shaper's filters and queues on a real kernel. Veth devices replace the tunnels. */
 @Tag("kernel")
 class TrafficShaperNetnsIT extends HostConfigDriverContract<Script> {
   private static final IpAddress OWN = IpAddress.parse("100.71.0.2");
@@ -81,7 +81,7 @@ class TrafficShaperNetnsIT extends HostConfigDriverContract<Script> {
             : "tc qdisc del dev %s clsact".formatted(script.device()));
   }
 
-  /** The byte at the given offset of the payload is 7, and stands for an encapsulated source. */
+  /** The byte at the given offset of the payload is 7, like an encapsulated source address. */
   @ParameterizedTest
   @CsvSource(
       textBlock =
