@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the shaping of an edge's active uplink, and adjusts its rate after each probe reply from
- * one peer behind that uplink. It has no timer, so it costs an idle edge nothing. Thread-safe.
+ * one peer behind that uplink. It has no timer, so an idle edge sends no additional probes.
+ * Thread-safe.
  */
 public final class UplinkShapingController {
   private static final int FAST_PERIOD_MILLIS = 200;
@@ -95,12 +96,13 @@ public final class UplinkShapingController {
     var scripts = new ArrayList<Script>();
     boolean auto = setting == UplinkSettings.AUTO;
     if (own != null && setting != UplinkSettings.NO_SHAPING) {
-      // A FIFO holds 100 ms.
+      // Without fq_codel, each pod's FIFO holds 100 ms at a fixed rate, or at 10 Mbit/s for auto.
       scripts.add(
           auto
               ? TrafficShaper.queues(own, UplinkRateEstimator.MAX_RATE, 128_000)
               : TrafficShaper.queues(own, setting, Math.clamp(setting / 80, 16_000, 1_000_000)));
       for (var tunnel : TrafficShaper.DEVICES.subList(1, 4)) {
+        // The tunnels to connectors are exempt only if no connector is behind the uplink.
         if (!tunnel.equals(RELAY_DEVICE) || remote.containsValue(IkeDaemon.RELAY)) {
           scripts.add(
               TrafficShaper.redirect(tunnel, own, tunnel.equals(DIRECT_DEVICE) ? lan : List.of()));
@@ -126,7 +128,7 @@ public final class UplinkShapingController {
 
   private synchronized void onReply(
       IcmpEchoRequestFormat format, IpAddress address, double millis, long now) {
-    // Replies in quick succession give no measure of a rate.
+    // The interval between two samples must be long enough to measure the traffic.
     if (now - repliedAt < FAST_PERIOD_MILLIS / 2) {
       return;
     }
