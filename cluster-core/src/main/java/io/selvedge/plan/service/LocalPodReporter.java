@@ -17,7 +17,6 @@ import io.selvedge.replication.service.TrustedServices.TrustedService;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,6 +34,9 @@ import java.util.stream.Collectors;
  * <p>A pod that the API does not list is added only if the API cannot know the pod, because the pod
  * first appeared while the node was out of contact. Labels alone prove nothing, because a container
  * runtime reports the labels with which a sandbox was created.
+ *
+ * <p>A correction remains for a while after the API agrees with it, because a node can receive this
+ * report and the records of a Service in any order.
  *
  * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
@@ -71,8 +73,11 @@ public final class LocalPodReporter {
   /** The time at which each pod first appeared, by {@code namespace/name}. */
   private final Map<String, Long> appearedAt = new HashMap<>();
 
-  /** The pods that the node adds to Services which have never listed them on this node. */
-  private final Set<PodInService> additions = new HashSet<>();
+  /**
+   * The pods that the node adds to Services which have never listed them on this node, and whether
+   * the Service listed them on another node.
+   */
+  private final Map<PodInService, Boolean> additions = new HashMap<>();
 
   private Map<Entry, Long> seenAt = Map.of();
   private TrustedServices services = TrustedServices.NONE;
@@ -105,7 +110,7 @@ public final class LocalPodReporter {
       var pod = namespace(entry.service()) + "/" + entry.pod();
       appearedAt.put(pod, KNOWN_TO_API);
       if (entry.claim() == ReportedState.READY && !entry.listed()) {
-        additions.add(new PodInService(entry.service(), pod));
+        additions.put(new PodInService(entry.service(), pod), false);
       }
     }
   }
@@ -196,7 +201,7 @@ public final class LocalPodReporter {
     var ids = running.stream().map(RunningPod::id).collect(Collectors.toSet());
     if (apiIsCurrent || appearedAt.size() > REMEMBERED_PODS_MAX) {
       appearedAt.keySet().retainAll(ids);
-      additions.removeIf(addition -> !ids.contains(addition.pod()));
+      additions.keySet().removeIf(addition -> !ids.contains(addition.pod()));
     }
     ids.forEach(id -> appearedAt.putIfAbsent(id, watching ? millis : KNOWN_TO_API));
     watching = true;
@@ -309,9 +314,7 @@ public final class LocalPodReporter {
           addEntry(entry(service, pod.name(), address), ReportedState.GONE, false);
         }
       }
-      if (!apiIsCurrent) {
-        keepStoppedPods(service);
-      }
+      keepStoppedPods(service);
       return !listed.isEmpty() || !members.isEmpty();
     }
 
@@ -323,10 +326,12 @@ public final class LocalPodReporter {
     private void keepStoppedPods(TrustedService service) {
       for (var previous : reported.entries()) {
         if (previous.service().equals(service.spec().id())
-            && (previous.claim() == ReportedState.GONE || !isRunning(service, previous.pod()))
+            && (previous.claim() == ReportedState.GONE
+                || (!apiIsCurrent && !isRunning(service, previous.pod())))
             && (previous.claim() != ReportedState.READY || previous.listed())) {
           var gone = entry(service, previous.pod(), previous.address());
-          if (addEntry(gone, ReportedState.GONE, false)) {
+          if (!entries.contains(gone) && isStillNeeded(gone)) {
+            addEntry(gone, ReportedState.GONE, false);
             confirmed.add(gone);
           }
         }
@@ -344,7 +349,7 @@ public final class LocalPodReporter {
       var readiness =
           service.spec().options().publishNotReady() ? Readiness.READY : pod.readiness();
       var own = pod.addresses().stream().filter(this::isOwn).toList();
-      boolean added = sameName.isEmpty() && isAddition(service.spec(), pod);
+      boolean added = sameName.isEmpty() && isAddition(service, pod, own);
       for (var address : own) {
         var entry = entry(service, pod.name(), address);
         var claim =
@@ -369,18 +374,24 @@ public final class LocalPodReporter {
      * be new on this node. In addition, either the Service lists the pod's name on another node, or
      * the pod appeared while this node was out of contact.
      */
-    private boolean isAddition(ServiceSpec spec, RunningPod pod) {
+    private boolean isAddition(TrustedService service, RunningPod pod, List<IpAddress> own) {
+      var spec = service.spec();
       var membership = new PodInService(spec.id(), pod.id());
       var elsewhere = spec.pods().stream().filter(each -> each.name().equals(pod.name())).toList();
       boolean moved = elsewhere.stream().anyMatch(each -> each.node() != null && mayServe(each));
       boolean isNew =
           millis < appearedAt.getOrDefault(pod.id(), KNOWN_TO_API) + API_LISTING_TIMEOUT_MILLIS;
+      if (elsewhere.isEmpty()
+          && additions.getOrDefault(membership, false)
+          && own.stream().anyMatch(address -> isStillNeeded(entry(service, pod.name(), address)))) {
+        return true; // The record that lists the pod on this node may be under way.
+      }
       if (!moved && (apiIsCurrent || !elsewhere.isEmpty())) {
         additions.remove(membership);
-      } else if (isNew && (moved || outOfContact)) {
-        additions.add(membership);
+      } else if (additions.containsKey(membership) || (isNew && (moved || outOfContact))) {
+        additions.put(membership, moved);
       }
-      return additions.contains(membership);
+      return additions.containsKey(membership);
     }
 
     /**
@@ -416,7 +427,9 @@ public final class LocalPodReporter {
           || api.attributes().has(EndpointFlag.NODE_UNKNOWN)) {
         confirmed.add(entry);
         // A peer may receive this report before the Service that lists the new address.
-        return !apiIsCurrent && wasReady(entry) ? ReportedState.READY : ReportedState.RUNNING;
+        return wasReady(entry) && isStillNeeded(entry)
+            ? ReportedState.READY
+            : ReportedState.RUNNING;
       }
       return kubeletIsAhead || (api.attributes().unreadyByOutage() && wasReady(entry))
           ? ReportedState.READY
@@ -445,17 +458,22 @@ public final class LocalPodReporter {
       return previous != null && previous.claim() == ReportedState.READY;
     }
 
+    /** Returns whether a peer may still need a correction with which the API agrees. */
+    private boolean isStillNeeded(Entry entry) {
+      return !hasWaited(entry) || !apiIsCurrent;
+    }
+
     private boolean hasWaited(Entry entry) {
       long first = seenAt.getOrDefault(entry, millis);
       seen.put(entry, first);
       return hasPassed(first + API_LISTING_TIMEOUT_MILLIS, millis);
     }
 
-    /** Adds an entry and returns true, unless the pod address already has an entry. */
-    private boolean addEntry(Entry fresh, ReportedState claim, boolean listed) {
+    /** Adds an entry, unless the pod address already has one. */
+    private void addEntry(Entry fresh, ReportedState claim, boolean listed) {
       var previous = previousEntries.get(fresh);
       var first = previous != null && previous.claim() == claim ? previous : fresh;
-      return entries.add(
+      entries.add(
           new Entry(fresh.service(), fresh.pod(), fresh.address(), claim, first.since(), listed));
     }
 

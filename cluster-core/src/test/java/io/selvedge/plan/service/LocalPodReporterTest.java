@@ -20,6 +20,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the claims that node 1 publishes about its pods when they differ from the Kubernetes API.
@@ -102,8 +104,41 @@ class LocalPodReporterTest {
         new ServiceSpec.Pod(UNKNOWN.node(), "till-1", ADDRESS_8, ServiceSpec.PodAttributes.DEFAULT);
     fixture.putService(till(moved));
     assertThat(after(1_000)).isEqualTo("till-1 7 GONE, till-1 8 READY");
+    assertThat(after(LocalPodReporter.RECONNECT_GRACE_MILLIS - 1)).contains("READY");
     assertThat(after(reporter.due() - now)).isEqualTo("till-1 8 RUNNING");
     assertThat(reporter.due()).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
+  void reportsDeletedPodAsGoneUntilPeersHaveTheNewService() {
+    fixture.putService(till(pod(1), pod(2)));
+    running = List.of();
+    assertThat(after(60_000)).isEqualTo("till-1 7 GONE");
+    fixture.putService(till(pod(2)));
+    assertThat(after(60_000)).isEqualTo("till-1 7 GONE");
+    assertThat(reporter.due()).isEqualTo(now + LocalPodReporter.API_LISTING_TIMEOUT_MILLIS);
+    assertThat(after(reporter.due() - now)).isEmpty();
+  }
+
+  /** The endpoints of the two nodes are in different records, which arrive in any order. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void servesMovedPodWhileItsEndpointChangesRecords(boolean listedAgain) {
+    fixture.putService(till(pod(2)));
+    running = List.of();
+    after(60_000);
+    running = List.of(running("till-2", 8, Readiness.READY));
+    assertThat(after(1_000)).isEqualTo("till-2 8 READY");
+    fixture.putService(till());
+    assertThat(after(60_000)).isEqualTo("till-2 8 READY");
+    if (listedAgain) {
+      fixture.putService(
+          till(
+              new ServiceSpec.Pod(
+                  UNKNOWN.node(), "till-2", ADDRESS_8, ServiceSpec.PodAttributes.DEFAULT)));
+    }
+    assertThat(after(1_000)).isEqualTo("till-2 8 READY");
+    assertThat(after(reporter.due() - now)).isEqualTo("till-2 8 RUNNING");
   }
 
   @Test
@@ -209,7 +244,8 @@ class LocalPodReporterTest {
     running = List.of(running("till-1", 7, Readiness.READY));
     assertThat(after(LocalPodReporter.RECONNECT_GRACE_MILLIS)).isEqualTo("till-1 7 READY");
     fixture.putService(till(pod(1)));
-    assertThat(after(1)).isEqualTo("till-1 7 RUNNING");
+    assertThat(after(1)).isEqualTo("till-1 7 READY");
+    assertThat(after(reporter.due() - now)).isEqualTo("till-1 7 RUNNING");
     running = List.of(running("till-1", 7, Readiness.UNREADY));
     assertThat(after(1)).isEqualTo("till-1 7 UNREADY");
   }
