@@ -17,6 +17,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.spi.FilterReply;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.stream.Stream;
 
 /**
  * Configures Logback to log to standard error, at the level set by {@code -Dselvedge.log} (default:
@@ -106,8 +107,8 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
   }
 
   /**
-   * Limits libraries to warnings. Akka also warns whenever a member is starting, restarting or
-   * offline, which is normal here. Its downing decisions and TLS failures remain visible.
+   * Limits libraries to warnings. Akka also warns whenever a member is starting, restarting, idle
+   * or offline, which is normal here. Its downing decisions and TLS failures remain visible.
    */
   private static void hideRoutineMessages(LoggerContext context, Appender<ILoggingEvent> log) {
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
@@ -120,7 +121,8 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
           @Override
           public FilterReply decide(ILoggingEvent event) {
             return event.getLoggerName().equals("akka.stream.Materializer")
-                    && event.getFormattedMessage().contains("StreamTcpException")
+                    && Stream.of("StreamTcpException", "OutboundStreamStopIdleSignal")
+                        .anyMatch(event.getFormattedMessage()::contains)
                 ? FilterReply.DENY
                 : FilterReply.NEUTRAL;
           }

@@ -18,6 +18,9 @@ class LogToStderrTest {
     context.getLogger("akka.cluster.Cluster").info("manual cluster join required");
     context.getLogger("akka.cluster.Cluster").warn("Marking node as UNREACHABLE");
     context.getLogger("akka.stream.Materializer").warn("cause: {}", "StreamTcpException");
+    context
+        .getLogger("akka.stream.Materializer")
+        .warn("cause: {}", "OutboundStreamStopIdleSignal$");
     context.getLogger("akka.stream.Materializer").warn("cause: {}", "SSLHandshakeException");
     context.getLogger("akka.cluster.sbr.SplitBrainResolver").warn("SBR took decision");
     context.getLogger("akka.remote.artery.Encoder").error("Failed to serialize");
@@ -33,6 +36,6 @@ class LogToStderrTest {
 
   @Test
   void showsEverythingAtDebugLevel() {
-    assertThat(logAt("DEBUG")).hasLineCount(7);
+    assertThat(logAt("DEBUG")).hasLineCount(8);
   }
 }
