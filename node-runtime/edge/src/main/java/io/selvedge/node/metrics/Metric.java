@@ -19,7 +19,8 @@ enum Metric {
       "plane"),
   PROBLEM(
       Type.GAUGE,
-      "1 for each problem that doctor lists; only on the node that reads the manifests",
+      "1 for each problem that doctor lists, except rejected objects; only on the node that reads"
+          + " the manifests",
       "code",
       "subject",
       "severity"),
