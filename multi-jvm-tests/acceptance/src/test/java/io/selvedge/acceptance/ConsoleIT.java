@@ -430,7 +430,7 @@ class ConsoleIT extends SharedDemoLab {
     browser.awaitText(".freshness", "Live");
 
     fabric.lab().process("cloud1").kill();
-    Files.delete(fabric.data("cloud1").resolve("console-sessions"));
+    Files.delete(fabric.lab().files().resolve("nodes/cloud1/authority/console-sessions"));
     fabric.lab().process("cloud1").start();
     var link = newLink();
     browser.awaitText("h1", "Your session has ended");
