@@ -8,3 +8,4 @@ spec:
   connectors:
     - { node: cloud1, publicAddresses: [10.99.1.2] }
     - { node: cloud2, publicAddresses: [10.99.2.2] }
+  connectorTCPPort: 443

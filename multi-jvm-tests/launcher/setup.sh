@@ -212,7 +212,7 @@ set_up_lab() {
   local packages=("${lab_packages[@]}" "${plugin_packages[@]}")
   case " $* " in
     *" --kubelet "*) packages+=("${kubelet_packages[@]}") ;;
-    " soak "*) packages+=(gnuplot-nox) ;;
+    " soak "*) packages+=(gnuplot-nox openssl postgresql) ;;
     " bench failover "*) packages+=("${kubelet_packages[@]}" openssl postgresql) ;;
     " bench dns "*) packages+=(dnsperf knot unbound) ;;
     " bench weak-links "*) packages+=(iperf3) ;;

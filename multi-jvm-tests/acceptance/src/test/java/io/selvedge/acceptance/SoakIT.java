@@ -5,7 +5,6 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
-import io.selvedge.lab.Lab;
 import io.selvedge.lab.LabLifecycleManager;
 import io.selvedge.lab.ProgressPrinter;
 import java.io.IOException;
@@ -16,11 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.ResourceLock;
 
-/** Runs one round of {@code selvedge soak} with planted defects. Requires root and gnuplot. */
+/** Runs one round of {@code selvedge soak} with planted defects. Requires root. */
 @Tag("lab")
-@ResourceLock("large-lab")
+@Tag("alone")
 class SoakIT {
   private static final String LAB = "soakit";
 
@@ -38,7 +36,7 @@ class SoakIT {
             "--output-dir=" + directory);
     try {
       Await.require(
-          Duration.ofMinutes(4),
+          Duration.ofMinutes(10),
           "the soak did not start",
           () -> soak.readOutput().contains("running 1 round"));
       var lab = session.open();
@@ -47,15 +45,20 @@ class SoakIT {
           .nft(
               "table inet planted { chain forward { type filter hook forward priority 0; udp dport"
                   + " 9000 drop; }; }\n");
-      var ended =
-          Await.until(
-              Duration.ofMinutes(9),
-              () -> {
-                for (int policy = 0; policy < 3; policy++) {
-                  Lab.delete(lab.intentDirectory().resolve("policy-" + policy + ".yaml"));
-                }
-                return !soak.process().isAlive();
-              });
+      lab.netns("edge7-a")
+          .nft(
+              "table inet planted { chain input { type filter hook input priority 0; udp dport 9001"
+                  + " ip saddr 10.244.5.0/24 numgen inc mod 1000 == 500 drop; tcp dport 9001 reject"
+                  + " with tcp reset; }; }\n");
+      lab.applyManifest(
+          "planted",
+          """
+          apiVersion: networking.k8s.io/v1
+          kind: NetworkPolicy
+          metadata: { name: planted, namespace: default }
+          spec: { podSelector: {}, policyTypes: [Ingress, Egress], ingress: [{}], egress: [{}] }
+          """);
+      var ended = Await.until(Duration.ofMinutes(15), () -> !soak.process().isAlive());
       assertThat(ended).as(soak.readOutput()).isTrue();
     } finally {
       soak.interrupt();
@@ -65,8 +68,9 @@ class SoakIT {
     assertThat(soak.process().exitValue()).as(soak.readOutput()).isOne();
     assertThat(Files.readString(directory.resolve("events.log")))
         .contains("packets were sent in clear text", "against a policy or a Community")
-        .contains("did not reach cloud1-")
-        .doesNotContain("ended early", "failed to measure")
+        .contains("did not reach cloud1-", "UDP directly through NAT: edge5-a lost")
+        .contains("The TCP connection from edge5-a to edge7-a broke")
+        .doesNotContain("ended early", "failed to measure", "UDP on a LAN")
         .doesNotContain("did not reach the DNS name", "not a backend");
     assertThat(Files.readString(directory.resolve("report.html")))
         .contains("FAILED", "packets were sent in clear text")

@@ -25,19 +25,20 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Implements {@code selvedge soak}. Requires root and gnuplot. */
+/** Implements {@code selvedge soak}. Requires root, gnuplot, PostgreSQL and Kubernetes. */
 @Command(
     name = "soak",
     description = {
       "Run a lab with continual changes and random faults, and plot the result. Requires root.",
-      "The lab has two connectors, and four edges on weak links. Exits with 1 if a packet is sent"
-          + " in clear text or passes against a policy, or if reachable pods do not connect for 30"
-          + " seconds."
+      "The lab has an API server, three authorities, two connectors and nine edges. Exits with 1 if"
+          + " a packet is sent in clear text or passes against a policy, if reachable pods do not"
+          + " connect for 30 seconds, if a TCP connection breaks, or if a packet is lost that no"
+          + " fault affects."
     },
     footer = {"  selvedge soak", "  selvedge soak --duration 2h --seed 7"})
 public final class SoakCommand implements Callable<Integer> {
-  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
-  private static final long SAMPLE_SECONDS = 20;
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
+  private static final long SAMPLE_SECONDS = 30;
   private static final int MAX_DIAGNOSTICS = 20;
 
   @Option(
@@ -78,7 +79,10 @@ public final class SoakCommand implements Callable<Integer> {
       Files.deleteIfExists(output.resolve(stale));
     }
     ProcessRunner.runOrThrow(List.of("gnuplot", "--version"), "");
-    var session = LabLifecycleManager.of(name, progress);
+    var session =
+        LabLifecycleManager.of(name, progress)
+            .withKubernetes()
+            .withBeforeInstall(SoakOperations::prepare);
     try (var _ = new CtrlCCleanupHook()) {
       var lab =
           session.up(DemoCommand.example("examples/soak"), (_, _) -> List.of(), START_TIMEOUT);
@@ -114,19 +118,29 @@ public final class SoakCommand implements Callable<Integer> {
     var log = new SoakLog(output, progress);
     var nodes =
         lab.topology().nodes().stream()
+            .filter(node -> !SoakOperations.AUTHORITIES.contains(node.name()))
+            .filter(node -> !node.name().equals(SoakOperations.VISITOR))
             .map(node ->
                 new SoakReachabilityOracle.Node(
                     node.name(), node.site(), !lab.fabric().member(node.name()).isEdge()))
             .toList();
     var model = new SoakReachabilityOracle(nodes, log::now);
-    try (var prober = new SoakProber(model, log, SoakFaultInjector.serviceAddresses(lab))) {
+    try (var prober = new SoakProber(model, log, SoakFaultInjector.serviceAddresses(lab));
+        var flows = new SoakFlowMonitor(lab, model, log)) {
       var sampler = new SoakSampler(lab, log, prober);
       var timer = Executors.newSingleThreadScheduledExecutor();
       Runnable diagnose = () -> diagnose(lab, log, diagnostics);
       var _ = timer.scheduleAtFixedRate(sampler::sample, 0, SAMPLE_SECONDS, TimeUnit.SECONDS);
       var _ = timer.scheduleWithFixedDelay(diagnose, 1, 1, TimeUnit.SECONDS);
       try {
-        play(lab, new SoakFaultInjector(lab, model, prober, log), log);
+        var faults = new SoakFaultInjector(lab, model, prober, log);
+        var operations = new SoakOperations(lab, model, faults, log);
+        faults.populate();
+        operations.populate();
+        Await.sleep(Duration.ofMillis(SoakReachabilityOracle.SYNC_MILLIS));
+        flows.start();
+        play(faults, operations, log);
+        operations.awaitHealthy(START_TIMEOUT);
       } catch (RuntimeException e) {
         log.violation("the soak ended early: " + e.getMessage());
       } finally {
@@ -140,11 +154,13 @@ public final class SoakCommand implements Callable<Integer> {
           log.violation("no probe of the kind %s was sent".formatted(kind));
         }
       }
+      var results = flows.results();
       CtrlCCleanupHook.runCleanup(diagnose);
       return new SoakReport(
           seed,
           log.now(),
           probes,
+          results,
           sampler.clearTextPackets(),
           log.violations(),
           log.events(),
@@ -165,34 +181,25 @@ public final class SoakCommand implements Callable<Integer> {
     }
   }
 
-  private void play(Lab lab, SoakFaultInjector soak, SoakLog log) {
+  private void play(SoakFaultInjector faults, SoakOperations operations, SoakLog log) {
     long rounds = Math.max(1, Math.ceilDiv(duration.toMillis(), SoakSchedule.ROUND_MILLIS));
     progress.print(
         "running %d round%s with seed %d; the events are in %s"
             .formatted(rounds, rounds == 1 ? "" : "s", seed, output.resolve("events.log")));
-    soak.populate();
-    Await.sleep(Duration.ofMillis(SoakReachabilityOracle.SYNC_MILLIS));
     for (int round = 0; round < rounds; round++) {
-      if (round > 0 && round >= rounds / 8) {
-        soak.spareTwoNodes();
+      if (round > 0 && round >= rounds / 4) {
+        faults.spareTwoNodes();
+        operations.spareActiveAuthority();
       }
       long start = log.now();
-      boolean recovered = false;
-      for (var step : SoakSchedule.round(seed, round)) {
+      for (var step : SoakSchedule.round(seed, round, faults, operations)) {
         Await.sleep(Duration.ofMillis(start + step.at() - log.now()));
-        if (!recovered && step.at() >= SoakSchedule.FAULT_MILLIS) {
-          soak.recover();
-          recovered = true;
-        }
-        soak.apply(step.event());
+        step.action().run();
       }
       Await.sleep(Duration.ofMillis(start + SoakSchedule.ROUND_MILLIS - log.now()));
       progress.print(
           "round %d of %d: %d violations so far"
               .formatted(round + 1, rounds, log.violations().size()));
-    }
-    if (!lab.awaitHealthy(START_TIMEOUT)) {
-      log.violation("the nodes did not become healthy at the end: " + lab.unhealthyNodes());
     }
   }
 }

@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 
 /**
  * Applies the events of simulator scenarios to a lab, and records them in the model. Events that
- * only the simulator can inject, such as clock jumps and driver faults, are skipped. Not
- * thread-safe.
+ * only the simulator can inject, such as clock jumps and driver faults, are skipped. The numbers in
+ * an event are taken modulo the lab's size. Changes reach every node, but faults never reach the
+ * edges on perfect links. Not thread-safe.
  */
 final class SoakFaultInjector {
   private static final int PODS_PER_NODE = 2;
@@ -45,7 +46,9 @@ final class SoakFaultInjector {
   private final SoakProber prober;
   private final SoakLog log;
   private final List<SoakReachabilityOracle.Node> edges;
+  private final List<SoakReachabilityOracle.Node> faultTargets;
   private final List<LabTopology.Site> edgeSites;
+  private final Map<String, String> manifests = new HashMap<>();
   private final Set<SoakReachabilityOracle.Node> poweredOff = new HashSet<>();
   private final Set<SoakReachabilityOracle.Node> spared = new HashSet<>();
   private final Map<SoakReachabilityOracle.Pod, String> addresses = new HashMap<>();
@@ -63,6 +66,12 @@ final class SoakFaultInjector {
             .map(SoakReachabilityOracle.Node::site)
             .distinct()
             .map(lab.topology()::site)
+            .filter(site -> !site.link().equals(LinkProfile.NONE))
+            .toList();
+    this.faultTargets =
+        model.nodes().stream()
+            .filter(
+                node -> node.connector() || edgeSites.contains(lab.topology().site(node.site())))
             .toList();
   }
 
@@ -79,6 +88,10 @@ final class SoakFaultInjector {
 
   /** Creates the initial pods, Services and policy, and a Community of all edges. */
   void populate() {
+    var steady = // as in the example's steady.yaml
+        edges.stream()
+            .filter(edge -> edge.equals(edges.getFirst()) || !faultTargets.contains(edge));
+    model.update(_ -> state.communities.put(COMMUNITIES, steady.collect(Collectors.toSet())));
     applyPolicy(POLICIES, PERMANENT_POLICY);
     edges.forEach(edge -> setMember(0, edge, true));
     for (int node = 0; node < model.nodes().size(); node++) {
@@ -89,15 +102,13 @@ final class SoakFaultInjector {
     }
   }
 
-  /**
-   * Stops killing the processes of the authority and the first edge, so that their growth can be
-   * measured.
-   */
+  /** Stops killing the first connector and the first edge, so that their growth can be measured. */
   void spareTwoNodes() {
     spared.addAll(List.of(model.nodes().getFirst(), edges.getFirst()));
   }
 
   void apply(ScenarioEvent event) {
+    lab = lab.reload();
     switch (event) {
       case ScenarioEvent.LinkCut(_, var from, var to, _) -> setCut(node(from), node(to), true);
       case ScenarioEvent.LinkRestored(_, var from, var to, _) ->
@@ -107,7 +118,8 @@ final class SoakFaultInjector {
       case ScenarioEvent.NodeCrashed(_, var node, _, var reboot) -> crash(node(node), reboot);
       case ScenarioEvent.NodeStarted(_, var node) -> start(node(node));
       case ScenarioEvent.DaemonRestarted(_, var node, var direct) -> killDaemon(node(node), direct);
-      case ScenarioEvent.ChildSasRekeyed(_, var node, var ike) -> rekey(node(node), ike);
+      case ScenarioEvent.ChildSasRekeyed(_, var node, var ike) ->
+          rekey(pick(model.nodes(), node), ike);
       case ScenarioEvent.NatReset(_, var site) -> resetNat(pick(edgeSites, site));
       case ScenarioEvent.SiteShaped(_, var site, var profile) when site <= edgeSites.size() ->
           shape(pick(edgeSites, site), profile);
@@ -130,6 +142,7 @@ final class SoakFaultInjector {
 
   /** Ends all faults, and restores the initial link profiles. */
   void recover() {
+    lab = lab.reload();
     lab.healAll();
     model.update(_ -> {
       state.cuts.clear();
@@ -147,7 +160,7 @@ final class SoakFaultInjector {
     }
   }
 
-  private void setIsolated(String site, boolean cut) {
+  void setIsolated(String site, boolean cut) {
     if (state.isolatedSites.contains(site) != cut) {
       setPartition(NetworkPartition.of(site, null), cut);
       model.update(_ -> setContains(state.isolatedSites, site, cut));
@@ -185,7 +198,7 @@ final class SoakFaultInjector {
       return;
     }
     model.update(_ -> state.stopped.add(node));
-    if (!host) {
+    if (!host || node.equals(edges.getFirst())) { // The first edge has long TCP connections.
       log.event("Node agent killed", node.name());
       lab.process(node.name()).kill();
     } else if (node.connector()) {
@@ -227,9 +240,8 @@ final class SoakFaultInjector {
         .findIn(lab.netns(node.name()).pids().stream().map(ProcessStats::of).toList())
         .forEach(process -> {
           log.event("IKE daemon killed", node.name() + " " + daemon.name());
-          model.update(_ -> state.stopped.add(node));
+          model.interrupt(_ -> state.stopped, node);
           ProcessHandle.of(process.id()).ifPresent(ProcessHandle::destroyForcibly);
-          model.update(_ -> state.stopped.remove(node));
         });
   }
 
@@ -404,12 +416,13 @@ final class SoakFaultInjector {
                 .formatted(app, serviceAddresses(lab).get(app), SoakProber.PORT, endpoints));
   }
 
-  /** Replaces a manifest file, or deletes it if the text is empty. */
+  /** Applies a manifest, or deletes its objects if the text is empty. */
   private void write(String name, String text) {
     if (text.isEmpty()) {
-      lab.deleteManifest(name + ".yaml", text);
+      lab.deleteManifest(name, Objects.requireNonNull(manifests.remove(name)));
     } else {
-      lab.applyManifest(name + ".yaml", text);
+      manifests.put(name, text);
+      lab.applyManifest(name, text);
     }
   }
 
@@ -418,13 +431,14 @@ final class SoakFaultInjector {
   }
 
   private SoakReachabilityOracle.Node node(int number) {
-    return pick(model.nodes(), number);
+    return pick(faultTargets, number);
   }
 
   private SoakReachabilityOracle.Pod pod(int node, int number) {
     var app =
         pick(SoakReachabilityOracle.APPS, node % model.nodes().size() + number % PODS_PER_NODE);
-    return new SoakReachabilityOracle.Pod(node(node).name() + "-" + app, node(node), app);
+    var host = pick(model.nodes(), node);
+    return new SoakReachabilityOracle.Pod(host.name() + "-" + app, host, app);
   }
 
   private static <T> T pick(List<T> from, int number) {

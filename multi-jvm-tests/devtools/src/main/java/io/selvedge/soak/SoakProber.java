@@ -31,7 +31,7 @@ final class SoakProber implements AutoCloseable {
   /** The longest time for which a connection that must work may fail. */
   private static final long MAX_OUTAGE_MILLIS = 30_000;
 
-  private static final long INTERVAL_MILLIS = 2_000;
+  private static final long INTERVAL_MILLIS = 3_000;
   private static final long TIMEOUT_MILLIS = 6_000;
 
   /**
@@ -39,7 +39,7 @@ final class SoakProber implements AutoCloseable {
    */
   private static final long FLOW_MILLIS = 12_000;
 
-  private static final InetSocketAddress DNS = new InetSocketAddress("169.254.25.10", 53);
+  static final InetSocketAddress DNS = new InetSocketAddress("169.254.25.10", 53);
 
   /** The kinds of probe that are counted. A probe can be of several kinds. */
   enum Kind {
@@ -200,7 +200,7 @@ final class SoakProber implements AutoCloseable {
   }
 
   /** Returns a query for the A record of a Service, without the ID (RFC 1035, section 4.1). */
-  private static byte[] dnsQuery(String app) {
+  static byte[] dnsQuery(String app) {
     return ("\1\0\0\1\0\0\0\0\0\0"
             + (char) app.length()
             + app

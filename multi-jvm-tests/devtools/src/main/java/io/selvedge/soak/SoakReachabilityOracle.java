@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,7 +31,7 @@ final class SoakReachabilityOracle {
   /** The values of the label {@code app}. Each app has a Service with its name. */
   static final List<String> APPS = List.of("web", "db", "cache");
 
-  /** A lab node. The first node runs the authority. */
+  /** A connector or an edge. Edges reach the authority nodes through the connectors. */
   record Node(String name, String site, boolean connector) {}
 
   record Pod(String name, Node node, String app) {}
@@ -40,9 +41,18 @@ final class SoakReachabilityOracle {
    */
   record Policy(String app, boolean egress, List<String> peers) {}
 
+  /** A part of the lab whose faults excuse some delays or losses. */
+  enum Part {
+    /** The active authority, the API server and the database. */
+    CONTROL_PLANE,
+    CONNECTORS,
+    MOVING_POD
+  }
+
   /** The mutable state of the lab. Change it only in {@link #update}. */
   static final class State {
     final Set<Node> stopped = new HashSet<>();
+    final Set<Part> disrupted = new HashSet<>();
     final Set<String> isolatedSites = new HashSet<>();
     final Set<Set<Node>> cuts = new HashSet<>();
     final Map<Integer, Set<Node>> communities = new HashMap<>();
@@ -54,6 +64,8 @@ final class SoakReachabilityOracle {
   /** The kinds of fact for which the model tracks how long they have been true. */
   private enum Kind {
     LINKED,
+    SYNCING,
+    UNDISRUPTED,
     CONNECTED,
     SEPARATED,
     ALLOWED,
@@ -102,12 +114,30 @@ final class SoakReachabilityOracle {
     facts.forEach(fact -> trueSince.putIfAbsent(fact, clock.getAsLong()));
   }
 
+  /** Records a fault that ends at once, but from which the nodes must recover. */
+  synchronized <T> void interrupt(Function<State, Set<T>> faults, T fault) {
+    if (!faults.apply(state).contains(fault)) {
+      update(_ -> faults.apply(state).add(fault));
+      update(_ -> faults.apply(state).remove(fault));
+    }
+  }
+
   private Set<Fact> facts() {
     var facts = new HashSet<Fact>();
+    for (var part : Part.values()) {
+      if (!state.disrupted.contains(part) && (part != Part.CONNECTORS || areConnectorsLinked())) {
+        facts.add(new Fact(Kind.UNDISRUPTED, part));
+      }
+    }
     for (var a : nodes) {
       for (var b : nodes) {
         if (hasLink(a, b)) {
           facts.add(new Fact(Kind.LINKED, a, b));
+          if (b.connector()
+              && !state.isolatedSites.contains(b.site())
+              && !state.disrupted.contains(Part.CONTROL_PLANE)) {
+            facts.add(new Fact(Kind.SYNCING, a, b));
+          }
         }
         boolean connected =
             a.equals(b)
@@ -141,6 +171,11 @@ final class SoakReachabilityOracle {
       facts.add(new Fact(Kind.BACKENDS, backends(pod.app())));
     }
     return facts;
+  }
+
+  private boolean areConnectorsLinked() {
+    var connectors = nodes.stream().filter(Node::connector).toList();
+    return connectors.stream().allMatch(a -> connectors.stream().allMatch(b -> hasLink(a, b)));
   }
 
   private boolean hasLink(Node a, Node b) {
@@ -241,6 +276,11 @@ final class SoakReachabilityOracle {
             <= syncedUntil(client.node());
   }
 
+  /** Returns whether a part of the lab has had no fault since the given time. */
+  synchronized boolean isUndisrupted(Part part, long from) {
+    return since(new Fact(Kind.UNDISRUPTED, part)) <= from;
+  }
+
   private boolean hasStableLink(Node a, Node b) {
     return since(new Fact(Kind.LINKED, a, b)) <= clock.getAsLong() - RECOVERY_MILLIS;
   }
@@ -248,7 +288,7 @@ final class SoakReachabilityOracle {
   /** Returns the time up to which a node must know all changes. */
   private long syncedUntil(Node node) {
     long time = clock.getAsLong() - SYNC_MILLIS;
-    return since(new Fact(Kind.LINKED, node, nodes.getFirst())) <= time
+    return nodes.stream().anyMatch(via -> since(new Fact(Kind.SYNCING, node, via)) <= time)
         ? time
         : syncedUntil.getOrDefault(node, Long.MIN_VALUE);
   }

@@ -19,19 +19,23 @@ import java.util.stream.Collectors;
  * The result of a soak, which can be written as one HTML file.
  *
  * @param millis the length of the run
+ * @param flows the results of the {@link SoakFlowMonitor}, one for each flow
  * @param events the number of changes and faults of each kind
  */
 record SoakReport(
     long seed,
     long millis,
     Map<SoakProber.Kind, SoakProber.Count> probes,
+    List<String> flows,
     long clearTextPackets,
     List<String> violations,
     Map<String, Integer> events,
     List<SoakLog.Sample> samples) {
   private static final int MAX_LISTED_VIOLATIONS = 200;
   private static final List<String> COLORS =
-      List.of("0b6e99", "c2571a", "3f7d20", "8e4a9e", "b8960c", "555555");
+      List.of(
+          "0b6e99", "c2571a", "3f7d20", "8e4a9e", "b8960c", "555555", "d62d6b", "17a398", "6b3e26",
+          "7a8ce0", "9bc53d", "f4a259", "000000", "aaaaaa", "7b1113");
 
   /**
    * The change of a process's metric between the first and the last quarter of the run's second
@@ -103,6 +107,7 @@ record SoakReport(
                 count.answered(),
                 count.sent(),
                 100.0 * count.answered() / count.sent())));
+    lines.addAll(flows);
     growth().stream()
         .limit(1)
         .forEach(largest ->

@@ -73,6 +73,7 @@ final class SoakSampler {
         log.violation("packets were sent in clear text: " + counters);
       }
       lab.topology().nodes().forEach(node -> sample(node.name()));
+      sampleDisk("database", "database/data/base");
     } catch (RuntimeException e) {
       log.violation("failed to measure the lab: " + e);
     }
@@ -109,12 +110,18 @@ final class SoakSampler {
     add(SoakMetric.SAS, node, 0, sas);
     countLines(SoakMetric.NFTABLES, node, "nft list ruleset");
     countLines(SoakMetric.ROUTES, node, "ip -o link && ip -o route show table all && ip -o rule");
-    var files = lab.files().resolve("nodes/" + node).toString();
+    sampleDisk(node, "nodes/" + node);
+  }
+
+  private void sampleDisk(String series, String directory) {
+    var files = lab.files().resolve(directory).toString();
     var kibibytes =
         ProcessRunner.run(List.of("du", "-sk", "--exclude=node.log", files), "")
             .out()
             .replaceFirst("(?s)\\s.*", "");
-    add(SoakMetric.DISK, node, 0, Long.parseLong(kibibytes) / 1024.0);
+    if (!kibibytes.isEmpty()) { // The disk of a host is missing while it is reinstalled.
+      add(SoakMetric.DISK, series, 0, Long.parseLong(kibibytes) / 1024.0);
+    }
   }
 
   private void sample(

@@ -25,30 +25,55 @@ final class SoakSchedule {
 
   private SoakSchedule() {}
 
-  /**
-   * An event and its time in milliseconds since the start of the round. The numbers in the event
-   * can exceed those of the lab, and are then taken modulo the lab's size.
-   */
-  record Step(long at, ScenarioEvent event) {}
+  /** An action and its time in milliseconds since the start of the round. */
+  record Step(long at, Runnable action) {}
 
   /** Returns the steps of a round in chronological order. */
-  static List<Step> round(long seed, int round) {
+  static List<Step> round(
+      long seed, int round, SoakFaultInjector faults, SoakOperations operations) {
     var random = new SplittableRandom(new SplittableRandom(seed).nextLong() + round);
     var scenario = NetworkPolicyGenerator.scenario(random.nextLong()).withWeakLinks();
-    var steps = new ArrayList<Step>();
+    var steps = operations(round, operations);
     for (var event : scenario.events()) {
       if (event.at() < scenario.faultMillis()) {
-        steps.add(new Step(event.at() * FAULT_MILLIS / scenario.faultMillis(), event));
+        long at = event.at() * FAULT_MILLIS / scenario.faultMillis();
+        steps.add(new Step(at, () -> faults.apply(event)));
       }
     }
+    steps.add(new Step(FAULT_MILLIS, faults::recover));
+    steps.add(new Step(FAULT_MILLIS, operations::recover));
     for (long at = 0; at < ROUND_MILLIS; at += CHANGE_INTERVAL_MILLIS) {
-      steps.add(new Step(at, change(at, random)));
-      steps.add(
-          new Step(
-              at,
-              new ScenarioEvent.ChildSasRekeyed(at, random.nextInt(BOUND), random.nextBoolean())));
+      var change = change(at, random);
+      var rekey =
+          new ScenarioEvent.ChildSasRekeyed(at, random.nextInt(BOUND), random.nextBoolean());
+      steps.add(new Step(at, () -> faults.apply(change)));
+      steps.add(new Step(at, () -> faults.apply(rekey)));
     }
     steps.sort(Comparator.comparingLong(Step::at));
+    return steps;
+  }
+
+  /** Returns the steps that the simulator's scenarios lack. Each repeats every few rounds. */
+  private static List<Step> operations(int round, SoakOperations operations) {
+    var steps = new ArrayList<Step>();
+    if (round % 2 == 0) {
+      steps.add(new Step(0, operations::movePodOffline));
+      steps.add(new Step(120_000, operations::removeVisitor));
+      steps.add(new Step(150_000, operations::declareMovingPod));
+      steps.add(new Step(220_000, operations::movePodBack));
+    } else {
+      steps.add(new Step(0, () -> operations.blockUdp(round / 2)));
+      steps.add(new Step(210_000, operations::addVisitor));
+    }
+    List<Runnable> controlPlane =
+        List.of(operations::killAuthority, operations::crashApiServer, operations::crashDatabase);
+    steps.add(new Step(30_000, controlPlane.get(round % controlPlane.size())));
+    if (round % 4 == 1) {
+      steps.add(new Step(105_000, operations::addConnectorAddress));
+      steps.add(new Step(160_000, operations::blockOldConnectorAddress));
+      steps.add(new Step(195_000, operations::removeOldConnectorAddress));
+    }
+    steps.add(new Step(200_000, operations::restartAgent));
     return steps;
   }
 

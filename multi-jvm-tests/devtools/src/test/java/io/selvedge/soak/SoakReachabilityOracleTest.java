@@ -5,6 +5,7 @@ package io.selvedge.soak;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.soak.SoakReachabilityOracle.Node;
+import io.selvedge.soak.SoakReachabilityOracle.Part;
 import io.selvedge.soak.SoakReachabilityOracle.Pod;
 import io.selvedge.soak.SoakReachabilityOracle.Policy;
 import java.util.List;
@@ -73,6 +74,30 @@ class SoakReachabilityOracleTest {
     model.update(state -> state.isolatedSites.clear());
     now += SoakReachabilityOracle.SYNC_MILLIS;
     assertThat(model.mustDrop(WEB, CACHE)).isTrue();
+  }
+
+  @Test
+  void doesNotRequireAChangeToSpreadWhileTheControlPlaneRecovers() {
+    model.update(state -> state.communities.clear());
+    now += SoakReachabilityOracle.SYNC_MILLIS - 1;
+    model.interrupt(state -> state.disrupted, Part.CONTROL_PLANE);
+    now += SoakReachabilityOracle.SYNC_MILLIS - 1;
+    assertThat(model.mustDrop(WEB, CACHE)).isFalse();
+
+    now++;
+    assertThat(model.mustDrop(WEB, CACHE)).isTrue();
+  }
+
+  @Test
+  void excusesLossesAtTheConnectorsOnlyForTheirOwnFaults() {
+    long start = now++;
+    model.update(state -> state.cuts.add(Set.of(EDGE3, CLOUD2)));
+    model.interrupt(state -> state.disrupted, Part.CONTROL_PLANE);
+    assertThat(model.isUndisrupted(Part.CONNECTORS, start)).isTrue();
+
+    model.interrupt(state -> state.isolatedSites, CLOUD2.site());
+    assertThat(model.isUndisrupted(Part.CONNECTORS, start)).isFalse();
+    assertThat(model.isUndisrupted(Part.CONNECTORS, now)).isTrue();
   }
 
   @Test

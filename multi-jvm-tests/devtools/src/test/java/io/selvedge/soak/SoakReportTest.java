@@ -19,7 +19,7 @@ class SoakReportTest {
       samples.add(threads(at, "restarted", at < 60 ? 3 : 4, at));
     }
 
-    var report = new SoakReport(1, 80, Map.of(), 0, List.of(), Map.of(), samples);
+    var report = new SoakReport(1, 80, Map.of(), List.of(), 0, List.of(), Map.of(), samples);
 
     assertThat(report.growth())
         .containsExactly(

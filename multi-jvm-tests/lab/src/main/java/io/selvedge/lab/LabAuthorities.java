@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Observes the authority nodes of a lab with real kubelets from their hosts. Thread-safe. */
+/** Observes the authority nodes of a lab with an API server from their hosts. Thread-safe. */
 public final class LabAuthorities {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 

@@ -125,6 +125,21 @@ public final class LabFaultInjector {
     createPods(node, newAddresses);
   }
 
+  /**
+   * Boots a host that is powered off with an empty disk, and joins it with an invitation from the
+   * given authority node. Revokes the host's previous keys.
+   */
+  public void reinstall(String node, String authority) {
+    Lab.delete(paths.node(node));
+    connect(node);
+    var revoke = List.of("revoke", node, "--yes", "--config", paths.config(authority).toString());
+    ProcessRunner.runOrThrow(LabHostJoiner.selvedge(paths.netns(authority), revoke), "");
+    new LabHostJoiner(paths, authority, node).join();
+    LabNodeConfigWriter.write(paths, node, LabNodeConfigWriter.IntentMode.NONE);
+    lab.process(node).start();
+    createPods(node, false);
+  }
+
   /** Cuts the power of a booted host and boots it again, but does not create its pods. */
   public void powerCycleWithoutPods(String node) {
     powerOff(node);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Saves diagnostics for failed steps of a demo or a soak in a directory that outlives the lab. It
- * saves the node statuses, nftables rules and routes at the time of each failure, and the complete
- * logs at the end.
+ * saves the node statuses, nftables rules, routes and counters at the time of each failure, and the
+ * complete logs at the end.
  */
 public final class FailureDiagnostics {
   private static final int MAX_LOG_LINES = 4;
@@ -82,7 +82,10 @@ public final class FailureDiagnostics {
             "ip rule",
             "ip route show table all",
             "nft list ruleset",
-            "ss -unlp")) {
+            "ss -unlpm",
+            "ip -s link",
+            "nstat -as",
+            "conntrack -S")) {
       var result = lab.netns(node).run("sh", "-c", command);
       text.append("# " + command + "\n" + result.out() + result.err());
     }
