@@ -7,7 +7,7 @@ name=conformance output=target/conformance focus=${1-.} && . "$(dirname "$0")/ex
 
 # The skipped tests need SSH, SCTP, the Internet, a feature gate, or kube-proxy and CoreDNS themselves.
 start_lab
-find_end_to_end_cases "${CASES:-0}" --ginkgo.focus='\[sig-network\] (Services|DNS|Conntrack|EndpointSlice|Networking|HostPort)' \
+find_end_to_end_cases 103 --ginkgo.focus='\[sig-network\] (Services|DNS|Conntrack|EndpointSlice|Networking|HostPort)' \
   --ginkgo.skip='\[(Disruptive\]|Feature:|FeatureGate:|Provider:)|SCTP|kube-proxy urls|DNS configMap'
 step "running ${#end_to_end_cases[@]} tests"
 run_end_to_end_cases
