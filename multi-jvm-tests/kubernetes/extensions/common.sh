@@ -42,7 +42,8 @@ start_test_layer() {
   cp /bin/busybox .
   for each in "$@"; do
     each="$(command -v "$each")" && cp "$each" usr/bin
-    ldd "$each" | grep -oP '/\S+' | xargs cp -L --parents -t .
+    ldd "$each" | grep -oP '=> \K/\S+' | xargs cp -L -t usr/lib # The image lacks the host's search path for libraries.
+    ldd "$each" | grep -oP '^\s*\K/\S+' | xargs cp -L --parents -t .
   done
   ln -s nc.openbsd usr/bin/nc && ln -s bash usr/bin/sh
   for each in $(./busybox --list); do [ -e "usr/bin/$each" ] || ln -s /busybox "usr/bin/$each"; done
