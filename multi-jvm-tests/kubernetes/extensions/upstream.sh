@@ -5,13 +5,13 @@ type nc.openbsd curl wget >/dev/null || apt-get install -qq -y netcat-openbsd cu
 programs="$(multi-jvm-tests/kubernetes/binaries kubelet coredns agnhost regression-issue-74839 conformance)"
 output=$PWD/$output
 rm -rf "$output" && mkdir -p "$output/lab" && touch "$output/results.txt"
+# The tests run commands in pods, so the API server must reach the kubelets, which NAT would prevent.
+cp multi-jvm-tests/kubernetes/extensions/lab/* "$output/lab" && sed -i 's/nat: true/nat: false/' "$output/lab/lab.yaml"
 
 kubectl() { on cloud1 "$programs/kubectl" "$@"; }
 
 start_lab() {
   step "starting the lab"
-  # The tests run commands in pods, so the API server must reach the kubelets, which NAT would prevent.
-  cp multi-jvm-tests/kubernetes/extensions/lab/* "$output/lab" && sed -i 's/nat: true/nat: false/' "$output/lab/lab.yaml"
   lab up -f "$output/lab" --kubelet --timeout 900s >/dev/null
   kubectl cordon cloud1 >/dev/null
 }
