@@ -24,10 +24,13 @@ public final class HeapTrimmer {
   private static final long GROWTH_MIN = 2 << 20;
 
   /**
-   * The heap limit in bytes below which the process is assumed to be an edge node. Larger heaps
-   * belong to cloud nodes and are collected less often, because their collection pauses are longer.
+   * The largest heap limit of an edge node, in bytes. The heaps of cloud nodes are collected less
+   * often, because their collection pauses are longer.
    */
-  private static final long SMALL_HEAP_MAX = 192 << 20;
+  private static final long SMALL_HEAP_MAX = 320 << 20;
+
+  /** The initial heap, in bytes, above which a process with a low limit is an authority. */
+  private static final long SMALL_INITIAL_MAX = 32 << 20;
 
   /** The minimum growth, in bytes, that triggers a collection of a large heap. */
   private static final long LARGE_GROWTH_MIN = 32 << 20;
@@ -62,7 +65,7 @@ public final class HeapTrimmer {
 
   HeapTrimmer(long limitBytes, LongSupplier heapBytes, Runnable collect) {
     this.limitBytes = limitBytes;
-    this.small = limitBytes < SMALL_HEAP_MAX;
+    this.small = limitBytes <= SMALL_HEAP_MAX && heapBytes.getAsLong() <= SMALL_INITIAL_MAX;
     this.heapBytes = heapBytes;
     this.collect = collect;
     sizeAtLastCheck = heapBytes.getAsLong();

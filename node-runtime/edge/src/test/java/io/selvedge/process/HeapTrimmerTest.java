@@ -4,6 +4,9 @@ package io.selvedge.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,8 +15,10 @@ import org.junit.jupiter.api.Test;
 
 class HeapTrimmerTest {
   @Test
-  void edgeCollectsAfterStartAndWheneverTheHeapHasGrown() {
-    assertThat(collections(160, 12, 20, 13, 14, 30)).containsExactly(20, 30);
+  void edgeCollectsAfterStartAndWheneverTheHeapHasGrown() throws IOException {
+    var options = Files.readString(Path.of("src/main/dist/node.jvmoptions"));
+    long limit = Long.parseLong(options.replaceFirst("(?s).*ErgoHeapSizeLimit=(\\d+)m.*", "$1"));
+    assertThat(collections(limit, 12, 20, 13, 14, 30)).containsExactly(20, 30);
   }
 
   @Test
