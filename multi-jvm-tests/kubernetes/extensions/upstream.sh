@@ -38,6 +38,9 @@ find_end_to_end_cases() { # expected number, Ginkgo's options that select the ca
 run_end_to_end_case() { # case, log
   if end_to_end --ginkgo.v --ginkgo.focus="\\Q$1\\E\$" &>"$2" && grep -q '^SUCCESS! -- 1 Passed' "$2"; then
     record passed "$1"
+  elif [[ $1 = *'ExternalTrafficPolicy changes' ]] && grep 'STEP: ensuring' "$2" | tail -n 1 | grep -q 'due to short-circuit rule' &&
+    grep -q 'expected client IP to be preserved' "$2"; then
+    record "failed as documented in compatibility.md" "$1"
   else
     record FAILED "$1" "$2"
   fi
