@@ -36,7 +36,7 @@
     <!-- Suppresses library logging in the tests of all modules. -->
     <quiet.tests>${maven.multiModuleProjectDirectory}/.mvn/tests</quiet.tests>
     <argLine>@${quiet.tests}/jvm.options -Djava.util.logging.config.file=${quiet.tests}/logging.properties -Dlogback.configurationFile=${quiet.tests}/logback-test.xml</argLine>
-    <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-08T00:00:00Z</project.build.outputTimestamp>
 
     <!-- Akka 2.8.5 is the newest release past its BSL change date. Do not upgrade to 2.8.6 or later. -->
     <akka.version>2.8.5</akka.version>

@@ -15,12 +15,20 @@ import io.selvedge.disk.DirectoryFileStorage;
 import io.selvedge.intent.manifest.EffectiveIntentBuilder;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.HybridTimestamp;
+import io.selvedge.model.RecordSubjectId;
 import io.selvedge.model.RecordVersion;
+import io.selvedge.node.SettingsTrial;
 import io.selvedge.node.install.DataFormatVersionCheck;
+import io.selvedge.node.paths.FileUsedPeerStore;
+import io.selvedge.node.paths.HostConnectorDiscovery;
 import io.selvedge.node.report.OutboxFile;
+import io.selvedge.node.settings.HelmSettings;
+import io.selvedge.node.status.NodeStatusRegistry;
 import io.selvedge.node.store.FileRecordStore;
 import io.selvedge.node.store.RecordBundleFile;
 import io.selvedge.node.store.RecordVersionReservationFile;
+import io.selvedge.plan.ConnectorEndpoint;
+import io.selvedge.plan.ConnectorEndpoint.Transport;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.report.ReportOutboxEntry;
 import java.io.IOException;
@@ -30,6 +38,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,6 +75,28 @@ class FrozenSamplesTest {
     }
     assertThat(RecordVersionReservationFile.open(data.resolve("sequence")).reserved())
         .isEqualTo(new RecordVersion(2, 4096));
+  }
+
+  /** Without these files, an edge may not reach its connector or its peers after an upgrade. */
+  @Test
+  void readsWhatAnEdgeRemembers() throws IOException {
+    var data = samples.resolve("data");
+    assertThat(new HostConnectorDiscovery(data, Set.of(), new NodeStatusRegistry()).load())
+        .extractingByKey("cloud1", InstanceOfAssertFactories.LIST)
+        .containsExactly(
+            new ConnectorEndpoint(Transport.UDP, "10.99.1.2", 500),
+            new ConnectorEndpoint(Transport.FORWARDED_UDP, "10.99.1.2", 4500),
+            new ConnectorEndpoint(Transport.TCP, "10.99.1.2", 443),
+            new ConnectorEndpoint(Transport.TLS, "10.99.1.2", 443),
+            new ConnectorEndpoint(Transport.PROXY, "connector.example", 443));
+    assertThat(new FileUsedPeerStore(data).load())
+        .containsEntry(
+            new RecordSubjectId("beijing", "4f5d8c6e0f3b28bb4d361258b1dbc4d7"), 1_799_425_872_000L);
+
+    var _ = new SettingsTrial(data, "[{\"interface\":\"eth1\"}]");
+    assertThat(HelmSettings.read(data).getFirst())
+        .as("the new settings have failed")
+        .contains("eth0");
   }
 
   @Test
