@@ -146,7 +146,7 @@ tests:
   - { alertname: SelvedgeRolloutStopped, eval_time: 9m }
   - { alertname: SelvedgeProblem, eval_time: 18m }
   - alertname: SelvedgeRolloutStopped
-    eval_time: 12m
+    eval_time: 16m
     exp_alerts:
     - exp_labels: { severity: warning, subject: "rollouts/edge:2" }
       exp_annotations:

@@ -14,7 +14,7 @@ groups:
       description: Run 'selvedge doctor' to see the cause and how to fix it.
   - alert: SelvedgeRolloutStopped
     expr: max by (subject) (selvedge_problem{code="rollout-stopped"})
-    for: 1m
+    for: 5m
     labels: { severity: warning }
     annotations:
       summary: "{{ $labels.subject }} has stopped"
