@@ -69,7 +69,7 @@ final class NodeGrantPublisher {
       builder.warn(
           Problem.error(
                   "node %s is registered with a revoked record key".formatted(name),
-                  "register new keys for it")
+                  "run 'selvedge revoke %1$s', and then 'selvedge invite %1$s'".formatted(name))
               .aboutNode(name));
       retainGrant(declared, publication);
       return;

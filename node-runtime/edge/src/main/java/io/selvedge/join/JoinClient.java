@@ -106,9 +106,9 @@ public final class JoinClient implements AutoCloseable {
         path,
         request.text(),
         failures ->
-            ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge invite' is still"
-                    + " running on the cloud node or that token joins are enabled, and that this"
-                    + " host can reach its port; then run the command again")
+            ("cannot reach a cloud node to enroll %s (%s): allow that port in the site's firewall,"
+                 + " or set joinOnTCPPort to use port 443, and check that token joins are enabled"
+                 + " or that 'selvedge invite' is still running on the cloud node")
                 .formatted(invitation.node(), failures));
   }
 
