@@ -306,7 +306,8 @@ public final class LocalPodReporter {
         appearedAt.put(id, KNOWN_TO_API);
         additions.remove(new PodInService(spec.id(), id));
       }
-      var members = running.stream().filter(pod -> pod.belongsTo(spec)).toList();
+      var members =
+          running.stream().filter(pod -> pod.belongsTo(spec) || hasMoved(spec, pod)).toList();
       members.forEach(pod -> evaluateRunningPod(service, listed, pod));
       for (var pod : listed) {
         var address = pod.address();
@@ -336,6 +337,11 @@ public final class LocalPodReporter {
           }
         }
       }
+    }
+
+    /** Returns whether the Service listed a pod on another node, and does not list it here yet. */
+    private boolean hasMoved(ServiceSpec spec, RunningPod pod) {
+      return additions.getOrDefault(new PodInService(spec.id(), pod.id()), false);
     }
 
     private boolean isRunning(TrustedService service, String name) {
@@ -382,7 +388,7 @@ public final class LocalPodReporter {
       boolean isNew =
           millis < appearedAt.getOrDefault(pod.id(), KNOWN_TO_API) + API_LISTING_TIMEOUT_MILLIS;
       if (elsewhere.isEmpty()
-          && additions.getOrDefault(membership, false)
+          && hasMoved(spec, pod)
           && own.stream().anyMatch(address -> isStillNeeded(entry(service, pod.name(), address)))) {
         return true; // The record that lists the pod on this node may be under way.
       }

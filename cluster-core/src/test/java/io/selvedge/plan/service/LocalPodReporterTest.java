@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the claims that node 1 publishes about its pods when they differ from the Kubernetes API.
@@ -120,14 +120,19 @@ class LocalPodReporterTest {
     assertThat(after(reporter.due() - now)).isEmpty();
   }
 
-  /** The endpoints of the two nodes are in different records, which arrive in any order. */
+  /**
+   * The endpoints of the two nodes are in different records, which arrive in any order. The CNI
+   * result cache has no labels.
+   */
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void servesMovedPodWhileItsEndpointChangesRecords(boolean listedAgain) {
+  @CsvSource({"true, true", "true, false", "false, true", "false, false"})
+  void servesMovedPodWhileItsEndpointChangesRecords(boolean listedAgain, boolean hasLabels) {
     fixture.putService(till(pod(2)));
     running = List.of();
     after(60_000);
-    running = List.of(running("till-2", 8, Readiness.READY));
+    Map<String, String> labels = hasLabels ? Map.of("app", "till") : Map.of();
+    running =
+        List.of(new RunningPod("shop", "till-2", List.of(ADDRESS_8), labels, Readiness.READY));
     assertThat(after(1_000)).isEqualTo("till-2 8 READY");
     fixture.putService(till());
     assertThat(after(60_000)).isEqualTo("till-2 8 READY");
