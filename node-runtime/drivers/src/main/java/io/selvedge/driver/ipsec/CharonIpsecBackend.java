@@ -57,6 +57,9 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   /** The number of callers whose connections are loaded at once after a restart. */
   private static final int MAX_RECENT_CALLERS = 512;
 
+  /** Limits the repeated listings while many tunnels are being deleted. */
+  private static final int MAX_LISTINGS = 4;
+
   /** Matches the log message with the identity in an IKE_AUTH request, which no event has. */
   private static final Pattern CALLER =
       Pattern.compile("looking for peer configs matching .*\\[([^]]+)]");
@@ -70,6 +73,9 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
   private volatile @Nullable ViciSubscription callers;
   private volatile Set<String> remembered = Set.of();
   private int loaded;
+
+  /** The connections that had a usable IKE SA in the last listing. */
+  private volatile Set<String> established = Set.of();
 
   /** Whether the daemon had ML-KEM when it was last queried. */
   private volatile boolean mlKem;
@@ -450,12 +456,25 @@ public final class CharonIpsecBackend implements IpsecBackend, AutoCloseable {
     return charon.esp() == EspBackend.LIBIPSEC;
   }
 
+  /**
+   * Lists the SAs again if a tunnel has disappeared. A listing is not atomic, so it can omit a
+   * tunnel whose CHILD_SAs move to a rekeyed IKE SA. The next listing then has that tunnel.
+   */
   private List<IkeSa> readSas() throws IOException {
-    var sas = new ArrayList<IkeSa>();
-    for (var event : streamSas()) {
-      sas.addAll(IkeSaParser.read(event));
+    var before = established;
+    for (int listings = 1; ; listings++) {
+      var sas = streamSas().stream().flatMap(event -> IkeSaParser.read(event).stream()).toList();
+      var now =
+          sas.stream()
+              .filter(IkeSaQueries::isUsable)
+              .map(IkeSa::connection)
+              .collect(Collectors.toSet());
+      if (now.containsAll(before) || listings == MAX_LISTINGS) {
+        established = now;
+        return sas;
+      }
+      before = now;
     }
-    return sas;
   }
 
   private List<ViciMessage> streamSas() throws IOException {

@@ -127,6 +127,26 @@ abstract class CharonSupervisorContract extends IpsecBackendContract {
   }
 
   @Test
+  void listsTheTunnelThroughoutRekeysOfItsIkeSa() throws IOException {
+    connect();
+    try (var vici = new ViciClient(leftCharon.socket(), Duration.ofSeconds(10))) {
+      for (int i = 0; i < 100; i++) {
+        long old = left.listSas().getFirst().id();
+        vici.call("rekey", ViciMessage.builder().put("ike-id", Long.toString(old)).build());
+        await()
+            .pollInSameThread()
+            .pollInterval(Duration.ZERO)
+            .until(() -> {
+              var sas = Stream.concat(left.listSas().stream(), right.listSas().stream()).toList();
+              assertThat(sas.stream().filter(IkeSaQueries::isUsable).map(sa -> sa.initiator()))
+                  .contains(true, false);
+              return sas.size() == 2 && sas.getFirst().id() > old;
+            });
+      }
+    }
+  }
+
+  @Test
   void loadsTheConnectionsOfALargeFleetOnCallAndRemembersTheCallers() throws IOException {
     var caller = connection("right", RIGHT_KEY, "left", LEFT_KEY.publicKey(), false, RIGHT, LEFT);
     var offline =
