@@ -179,6 +179,7 @@ final class SoakFaultInjector {
 
   private void shape(LabTopology.Site site, LinkProfile profile) {
     log.event("Link profile changed", site.name() + " " + profile);
+    model.update(_ -> setContains(state.lossySites, site.name(), profile.loss() >= 0.1));
     lab.links().shape(site.name(), profile.equals(LinkProfile.NONE) ? FAST : profile);
   }
 

@@ -123,6 +123,7 @@ final class SoakOperations {
     blockedSite = WEAK_SITES.get(number % WEAK_SITES.size());
     log.event("Site limited to port 443", blockedSite);
     model.interrupt(state -> state.isolatedSites, blockedSite);
+    model.update(state -> state.tcpOnlySites.add(blockedSite));
     lab.netns("box-" + blockedSite)
         .nft(
             "table inet strict { chain only { type filter hook forward priority -10; policy drop;"
@@ -134,6 +135,7 @@ final class SoakOperations {
     if (!blockedSite.isEmpty()) {
       lab.netns("box-" + blockedSite).nft("delete table inet strict\n");
       blockedSite = "";
+      model.update(state -> state.tcpOnlySites.clear());
     }
     for (var node : AUTHORITIES) {
       if (lab.process(node).pid().isEmpty()) {

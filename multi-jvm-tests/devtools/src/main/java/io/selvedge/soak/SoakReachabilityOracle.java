@@ -54,6 +54,11 @@ final class SoakReachabilityOracle {
     final Set<Node> stopped = new HashSet<>();
     final Set<Part> disrupted = new HashSet<>();
     final Set<String> isolatedSites = new HashSet<>();
+    final Set<String> tcpOnlySites = new HashSet<>();
+
+    /** The sites whose links lose so many packets that TCP can stall for a minute. */
+    final Set<String> lossySites = new HashSet<>();
+
     final Set<Set<Node>> cuts = new HashSet<>();
     final Map<Integer, Set<Node>> communities = new HashMap<>();
     final Map<Integer, Policy> policies = new HashMap<>();
@@ -182,10 +187,14 @@ final class SoakReachabilityOracle {
     if (state.stopped.contains(a) || state.stopped.contains(b)) {
       return false;
     }
-    boolean isolated =
-        state.isolatedSites.contains(a.site()) || state.isolatedSites.contains(b.site());
+    boolean isolated = isIsolated(a.site()) || isIsolated(b.site());
     return a.equals(b)
         || (!state.cuts.contains(Set.of(a, b)) && (a.site().equals(b.site()) || !isolated));
+  }
+
+  private boolean isIsolated(String site) {
+    return state.isolatedSites.contains(site)
+        || (state.tcpOnlySites.contains(site) && state.lossySites.contains(site));
   }
 
   private boolean denies(String app, boolean egress, String peer) {

@@ -65,6 +65,17 @@ class SoakReachabilityOracleTest {
   }
 
   @Test
+  void excusesASiteOnlyIfItsLinkIsBothLossyAndLimitedToTcp() {
+    model.update(state -> state.tcpOnlySites.add("plant"));
+    model.update(state -> state.lossySites.add("ship"));
+    assertThat(model.mustConnect(WEB, DB)).isTrue();
+
+    model.update(state -> state.lossySites.add("plant"));
+    assertThat(model.mustConnect(WEB, DB)).isFalse();
+    assertThat(model.mustConnect(WEB, CACHE)).isTrue();
+  }
+
+  @Test
   void doesNotRequireADisconnectedNodeToKnowAChange() {
     model.update(state -> state.isolatedSites.add("plant"));
     model.update(state -> state.communities.clear());

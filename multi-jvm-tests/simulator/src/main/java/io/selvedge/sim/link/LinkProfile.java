@@ -136,6 +136,11 @@ public final class LinkProfile {
     values.put(setting, value);
   }
 
+  /** Returns the fraction of packets that are lost in each direction, from 0 to 1. */
+  public double loss() {
+    return get(Setting.LOSS);
+  }
+
   double get(Setting setting) {
     return values.getOrDefault(setting, setting.initial);
   }
