@@ -119,6 +119,11 @@ public final class ProbeReplyLog {
     estimator(address).clearTimeouts();
   }
 
+  /** Discards the estimates of an address, so that its path counts as unmeasured. */
+  public void resetQuality(IpAddress address) {
+    estimators.remove(address);
+  }
+
   /** Discards the probe history of all other addresses, also as reference peers. */
   public void retainOnly(Set<IpAddress> addresses) {
     answers.keySet().retainAll(addresses);

@@ -87,6 +87,30 @@ class ConnectorScaleOutSimulationTest {
     assertThat(tunnelsAt(160_000).values()).containsOnly(Set.of(0, 2));
   }
 
+  @Test
+  void earlierOutagesDoNotDelayTheRepairOfATunnelBetweenConnectors() {
+    assertThat(List.of(millisToRepairAfter(0), millisToRepairAfter(10)))
+        .allMatch(millis -> millis < 5_000);
+  }
+
+  /** Returns the time for which a connector that loses its SAs is unreachable from another one. */
+  private long millisToRepairAfter(int outages) {
+    var events = new ArrayList<ScenarioEvent>();
+    for (int i = 1; i <= outages; i++) {
+      events.add(new ScenarioEvent.LinkCut(22_000L * i, 0, 1, true));
+      events.add(new ScenarioEvent.LinkRestored(22_000L * i + 14_000, 0, 1, true));
+    }
+    long lostAt = 250_000;
+    events.add(new ScenarioEvent.DaemonRestarted(lostAt, 1, false));
+    start(events.toArray(ScenarioEvent[]::new));
+    for (long at = 20_000; ; at += 200) {
+      runUntil(at);
+      if ((send(0, 1) instanceof PacketVerdict.Delivered && at > lostAt) || at > lostAt + 45_000) {
+        return at - lostAt;
+      }
+    }
+  }
+
   private void start(ScenarioEvent... events) {
     var sites = new ArrayList<>(List.of(new ScenarioSiteSpec(0, false)));
     var nodes = new ArrayList<ScenarioNode>();

@@ -186,6 +186,10 @@ final class PathProbes implements AutoCloseable {
         || !probedPeers.equals(decision.probedPeers())) {
       var suspects = new TreeSet<>(decision.unresponsive());
       suspects.removeAll(unresponsive);
+      if (deps.direct() == null) {
+        // This node probes only during outages, so its estimate of the loss would grow with each.
+        suspects.forEach(log::resetQuality);
+      }
       unresponsive = decision.unresponsive();
       probedPeers = decision.probedPeers();
       updateTargets(current);
