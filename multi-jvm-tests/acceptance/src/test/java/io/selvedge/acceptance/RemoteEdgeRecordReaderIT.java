@@ -386,8 +386,8 @@ class RemoteEdgeRecordReaderIT {
   /** Sends ten pings, and returns the packets that the connectors decapsulate meanwhile. */
   private static long packetsThroughConnectors() {
     long before = overlayPackets();
-    assertThat(pod(HOST).runOrThrow("ping", "-n", "-c", "10", "-i", "0.05", address(MEMBER)))
-        .contains(" 0% packet loss");
+    assertThat(pod(HOST).run("fping", "-qc10", "-p50", "-t3000", address(MEMBER)).err())
+        .contains("10/10/0%");
     return overlayPackets() - before;
   }
 

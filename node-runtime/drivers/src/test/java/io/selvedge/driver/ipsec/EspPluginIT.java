@@ -120,7 +120,8 @@ class EspPluginIT {
         "rand_packets",
         "0");
 
-    assertThat(left.shell("ping -q -c 2500 -i 0.002 -W 5 10.50.2.1")).contains(" 2500 received");
+    assertThat(left.shell("fping -q -c 2500 -i 0 -p 2 -t 5000 10.50.2.1 2>&1"))
+        .contains("2500/2500/0%");
     assertThat(left.child().number("uniqueid")).isGreaterThan(2);
   }
 

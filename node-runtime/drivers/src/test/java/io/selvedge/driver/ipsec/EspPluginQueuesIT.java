@@ -128,15 +128,15 @@ class EspPluginQueuesIT {
             sent() { tc -s qdisc show dev wan parent 1:1 | awk '$1 == "Sent" { print $2 }'; }
             for _ in $(seq 300); do [ $(sent) -lt 600000 ] || break; sleep 0.1; done
             tc -s qdisc show dev wan parent 1:1
-            echo other pod: $(ping -q -c 10 -i 0.05 -W 3 -s 1200 -I 10.50.1.18 10.50.2.2 | grep received)
-            echo LAN peer: $(ping -q -c 50 -i 0.01 -W 3 -s 1200 -I 10.50.1.2 10.50.3.2 | grep received)
+            echo other pod: $(fping -q -c 10 -p 50 -t 3000 -b 1200 -S 10.50.1.18 10.50.2.2 2>&1)
+            echo LAN peer: $(fping -q -c 50 -p 10 -t 3000 -b 1200 -S 10.50.1.2 10.50.3.2 2>&1)
             """);
 
     assertThat(number("Sent (\\d+) bytes", output)).isGreaterThanOrEqualTo(600_000);
     assertThat(number("backlog \\S+ (\\d+)p", output)).as("packets of 5 ms each").isLessThan(50);
     assertThat(output)
-        .contains("other pod: 10 packets transmitted, 10 received")
-        .contains("LAN peer: 50 packets transmitted, 50 received");
+        .contains("other pod: 10.50.2.2 : xmt/rcv/%loss = 10/10/0%")
+        .contains("LAN peer: 10.50.3.2 : xmt/rcv/%loss = 50/50/0%");
   }
 
   /** The receiving daemon is suspended, so that it finds the whole burst in its socket. */
