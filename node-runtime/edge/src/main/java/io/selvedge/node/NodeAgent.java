@@ -448,7 +448,9 @@ public final class NodeAgent implements LivenessCheck, AutoCloseable {
 
   @Override
   public void reportHung(Duration timeout) {
-    statusRegistry.reportHung(timeout);
+    // On an overloaded host, a late component is probably only waiting for the CPU.
+    boolean starved = !statusRegistry.heartbeats().overdue(timeout).isEmpty() && PRESSURE.isHigh();
+    statusRegistry.reportHung(starved ? HUNG_AFTER : timeout);
   }
 
   @Override
