@@ -53,7 +53,8 @@ class AuditIT {
   @TempDir private static Path directory = Path.of("");
 
   @BeforeAll
-  static void up(@TempDir Path manifests) throws IOException, InterruptedException {
+  static void up() throws IOException, InterruptedException {
+    var manifests = Files.createTempDirectory(directory, "manifests");
     for (var name : List.of("lab.yaml", "communities.yaml", "fabric.yaml", "nodes.yaml")) {
       Files.copy(LabUnderTest.examples().resolve(name), manifests.resolve(name));
     }
@@ -158,7 +159,9 @@ class AuditIT {
         .isTrue();
     for (var edge : EDGES) {
       var ipsec = edge + " ipsec";
-      assertThat(fabric.operations().get(ipsec)).as(ipsec).isEqualTo(before.get(ipsec));
+      assertThat(fabric.operations().get(ipsec))
+          .as(() -> ipsec + "\n" + fabric.diagnostics())
+          .isEqualTo(before.get(ipsec));
     }
   }
 

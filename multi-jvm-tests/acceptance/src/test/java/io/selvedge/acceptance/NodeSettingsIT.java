@@ -5,6 +5,7 @@ package io.selvedge.acceptance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.selvedge.lab.Await;
+import io.selvedge.lab.ProcessRunner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
@@ -50,16 +51,10 @@ class NodeSettingsIT {
   }
 
   private static void awaitReadiness(LabUnderTest fabric, String node, String expected) {
+    var socket = fabric.data(node).resolve("node.sock").toString();
+    var curl = List.of("curl", "-sim5", "--unix-socket", socket, "http://node/readyz");
     boolean found =
-        Await.until(
-            TIMEOUT,
-            () -> {
-              try {
-                return fabric.query(node, "GET /readyz HTTP/1.1").contains(expected);
-              } catch (IOException starting) {
-                return false;
-              }
-            });
+        Await.until(TIMEOUT, () -> ProcessRunner.run(curl, "").out().contains(expected));
     assertThat(found).as(() -> node + ": " + expected + "\n" + fabric.log(node)).isTrue();
   }
 }

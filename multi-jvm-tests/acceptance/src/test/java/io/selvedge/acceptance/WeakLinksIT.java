@@ -105,7 +105,7 @@ class WeakLinksIT {
 
   @Test
   @Order(4)
-  void busyPodDelaysAnotherOnlyByQueueOfLink() throws IOException {
+  void busyPodDelaysAnotherByLessThanQueueOfLink() throws IOException {
     example.shape("none");
     var before = awaitSettled();
     fabric.run(
@@ -122,9 +122,10 @@ class WeakLinksIT {
           fabric.run("edge1-a", "ping", "-qc20", "-i0.1", "-W3", lab.podAddress("cloud1-a"));
       double average =
           Double.parseDouble(pings.replaceFirst("(?s).* = [\\d.]+/([\\d.]+)/.*", "$1"));
-      assertThat(average)
-          .as("the queue of the link is 330 ms: %s", pings)
-          .isBetween(100.0, 1_500.0);
+      assertThat(average).as("the queue of the link is 330 ms: %s", pings).isLessThan(330.0);
+      assertThat(fabric.run("edge1", "tc", "-s", "qdisc", "show", "dev", "eth0", "root"))
+          .as("the flood fills the link")
+          .containsPattern("overlimits \\d{4}");
     } finally {
       sender.destroy();
       fabric.run("edge1", "tc", "qdisc", "delete", "dev", "eth0", "root");
