@@ -73,7 +73,7 @@ class SoakIT {
         .doesNotContain("ended early", "failed to measure", "UDP on a LAN")
         .doesNotContain("did not reach the DNS name", "not a backend");
     assertThat(Files.readString(directory.resolve("report.html")))
-        .contains("FAILED", "packets were sent in clear text")
+        .contains("FAILED", " 1 clear-text packets")
         .contains("<svg", "IKE daemons: threads", "Disk use");
     assertThat(session.exists()).isFalse();
   }
