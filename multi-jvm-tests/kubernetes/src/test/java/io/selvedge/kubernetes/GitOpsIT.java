@@ -314,7 +314,8 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
         var result = AuthorityNodesInstallIT.runLayoutCheck(admin, container);
         hookRuns++;
         if (result.code() != 0) {
-          status = "phase: Failed, message: '%s'".formatted(result.err().strip());
+          var message = result.err().strip().replace("'", "''");
+          status = "phase: Failed, message: '%s'".formatted(message);
         }
       }
     }
