@@ -47,6 +47,9 @@ public final class SaReconciler {
    */
   public static final long DUPLICATE_MILLIS = 10_000;
 
+  /** Lies between two attempts of the initiator to settle duplicates, so that both do not clash. */
+  private static final long RESPONDER_REKEY_MILLIS = 25_000;
+
   /**
    * The initial backoff between unsuccessful attempts to re-establish a tunnel. The backoff grows
    * up to {@link #RENEWAL_MAX_MILLIS}.
@@ -201,7 +204,8 @@ public final class SaReconciler {
    * Deletes the IKE SAs of a connection through which neither end sends, so that no packet is lost.
    * Each end sends through its newest CHILD_SA, and inbound packets show the peer's choice. If the
    * two ends disagree, the initiator rekeys its choice, which makes that CHILD_SA the newest at
-   * both ends.
+   * both ends. The responder does the same later, because the initiator may have only one of the
+   * SAs, and the rekey then removes an SA that the initiator has lost.
    */
   private void deleteDuplicates(
       IkeDaemon daemon,
@@ -241,7 +245,7 @@ public final class SaReconciler {
         others.forEach(sa -> actions.add(terminate(daemon, sa, "duplicate of the IKE SA in use")));
         duplicates.remove(connection.name());
       }
-    } else if (connection.initiator()) {
+    } else if (connection.initiator() || now - state.since() >= RESPONDER_REKEY_MILLIS) {
       duplicates.put(connection.name(), new DuplicateSaState(now, activity, true));
       actions.add(
           new IkeDaemonAction.Rekey(
