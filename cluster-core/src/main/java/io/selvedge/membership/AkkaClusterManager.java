@@ -497,9 +497,11 @@ public final class AkkaClusterManager implements AutoCloseable {
   }
 
   private void forceStopLater(RunningActorSystem terminating) {
-    var _ =
-        thread.schedule(
-            () -> forceStop(terminating), TERMINATION_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    if (!thread.isShutdown()) {
+      var _ =
+          thread.schedule(
+              () -> forceStop(terminating), TERMINATION_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+    }
   }
 
   /**

@@ -140,7 +140,7 @@ class AkkaClusterManagerIT {
     var unassigned = IpAddress.parse("192.0.2.77");
     var manager = nodes.start(nodes.cloud(unassigned));
     manager.update(List.of(unassigned));
-    log.await("cannot start the Akka actor system on 192.0.2.77", 2);
+    log.await("the fabric address is not available yet", 2);
     assertThat(manager.uptime()).isZero();
     assertThat(manager.members()).isEmpty();
     manager.kill();

@@ -25,6 +25,7 @@ final class ClusterLogCapture extends AppenderBase<ILoggingEvent> implements Aut
 
   ClusterLogCapture() {
     root.setLevel(Level.INFO);
+    ((Logger) LoggerFactory.getLogger(AkkaClusterManager.class)).setLevel(Level.DEBUG);
     root.addAppender(this);
     setContext(root.getLoggerContext());
     start();

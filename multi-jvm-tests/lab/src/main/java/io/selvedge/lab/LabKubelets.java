@@ -41,7 +41,12 @@ record LabKubelets(LabPaths paths, Lab lab) {
       List.of(paths.enrollment(node), paths.data(node), paths.authority(node)).forEach(Lab::delete);
       boot(node);
     }
-    kubernetes.awaitKubelets();
+    try {
+      kubernetes.awaitKubelets();
+    } catch (LabException notStarted) {
+      throw new LabException(
+          notStarted.getMessage() + LabBuilder.unhealthyNodeLogs(lab), notStarted);
+    }
   }
 
   /** Starts containerd and the kubelet of a lab host, without waiting for them to become ready. */
