@@ -561,7 +561,7 @@ class TunnelPathSelectorTest {
   }
 
   @Test
-  void responderRetainsDuplicateThatReceivesPackets() {
+  void responderRetainsDuplicateThatReceivesPacketsAndRekeysLaterThanInitiator() {
     var responder = Fabrics.plan(2, VIEW);
     var peer = Objects.requireNonNull(responder.peers().get(Fabrics.subject(1)));
     var planned = Objects.requireNonNull(peer.connection());
@@ -570,7 +570,9 @@ class TunnelPathSelectorTest {
       var observed = new IkeSaAndRouteSnapshot(List.of(), sas, List.of());
 
       assertThat(logic.step(responder, observed, round * 10_000L).actions())
-          .allMatch(Initiate.class::isInstance);
+          .filteredOn(action -> !(action instanceof Initiate))
+          .hasSize(round == 4 ? 1 : 0)
+          .allMatch(IkeDaemonAction.Rekey.class::isInstance);
     }
   }
 
