@@ -77,6 +77,10 @@ class OnDemandPeersIT {
         assertThat(capture.sees("between-pods", lab.netns("edge1-a"), address)).isFalse();
       }
 
+      until(
+          fabric,
+          "the edges have started Akka, which an overloaded host delays",
+          () -> EDGES.stream().noneMatch(edge -> fabric.status(edge).members().isEmpty()));
       var whyNot =
           ForkedSelvedge.start(
               directory.resolve("output"), "why-not", "edge2", "edge3", "--lab", lab.name());
