@@ -126,7 +126,7 @@ public record NodeStatusReply(
   }
 
   /** Returns the sorted fabric addresses of the members that are up in the node's Akka cluster. */
-  List<String> members() {
+  public List<String> members() {
     return list(document, "members").stream()
         .map(NodeStatusReply::map)
         .filter(member -> text(member, "status").equals("Up"))
