@@ -220,11 +220,13 @@ status: { capacity: { pods: "9", cpu: "2", memory: 2Gi }, conditions: [{ type: R
         assertThat(cluster.kubectl("get", "applications", "--namespace=argocd", "-oname"))
             .isEmpty());
     running.removeLast().close();
-    assertThat(
-            cluster
-                .kubectl("get", "daemonsets,fabrics,jobs", "--namespace=selvedge", "-oname")
-                .lines())
-        .containsExactly("daemonset.apps/uninstall");
+    // The garbage collector removes a deleted Job after its pods.
+    eventually(() ->
+        assertThat(
+                cluster
+                    .kubectl("get", "daemonsets,fabrics,jobs", "--namespace=selvedge", "-oname")
+                    .lines())
+            .containsExactly("daemonset.apps/uninstall"));
     assertThat(get("daemonset/uninstall", "{.status.numberReady}")).isEqualTo("3");
 
     install();
