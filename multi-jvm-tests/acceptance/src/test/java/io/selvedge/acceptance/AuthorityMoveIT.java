@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -135,11 +136,14 @@ class AuthorityMoveIT {
         .toList();
   }
 
-  /** Kills the init process of a host, which is the parent of its kubelet. */
+  /** Kills the init process of a host, which is the child of {@code unshare}. */
   private void powerOff(String node) {
+    var kubelet = ProcessHandle.of(Long.parseLong(lab().kubelet(node).pid())).orElseThrow();
     var init =
-        ProcessHandle.of(Long.parseLong(lab().kubelet(node).pid()))
-            .flatMap(ProcessHandle::parent)
+        Stream.iterate(kubelet, each -> each.parent().orElseThrow())
+            .filter(each ->
+                each.parent().orElseThrow().info().command().orElse("").endsWith("/unshare"))
+            .findFirst()
             .orElseThrow();
     init.destroyForcibly();
     await().atMost(TIMEOUT).until(() -> !init.isAlive());
