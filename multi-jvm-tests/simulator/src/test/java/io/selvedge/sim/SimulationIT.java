@@ -34,9 +34,10 @@ class SimulationIT {
 
   /**
    * The maximum 99th percentile of the time from the last healed fault until all replicas agree,
-   * including simulations with packet loss.
+   * including simulations with up to 30% packet loss. It allows for three polls of a connector,
+   * which an edge sends every four seconds.
    */
-  private static final double MAX_CONVERGENCE_P99_SECONDS = 10;
+  private static final double MAX_CONVERGENCE_P99_SECONDS = 12;
 
   private static final int SHRINK_RUNS = 200;
 
