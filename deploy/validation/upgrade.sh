@@ -21,6 +21,7 @@ run() { "$1/selvedge" "${@:3}" --lab "$name-${2%%-*}"; } # BUILD CLUSTER ARGUMEN
 label() { [ "$1" = "$old" ] && echo "the baseline" || echo "this build"; }
 reaches() { on "$1" fping -q -r0 "$(address "$2")"; }
 resolves() { [ "$(on "beijing-$1" dig +short +tries=1 @169.254.25.10 "s$changes.default.svc.cluster.local")" = "10.96.0.$((100 + changes))" ]; }
+knows_host_cidr() { [[ "$(on "$1" nft list ruleset)" = *10.244.0.0/1[56]* ]]; }
 is() { [ "$(status "$1" | jq -r "$2")" = "$3" ]; } # NODE FILTER VALUE
 require_build() { grep -qsaF "$1/target/dist/edge.jar" $(ip netns pids "selv-$name-$2" | sed 's|.*|/proc/&/cmdline|') || fail "$2 does not run $(label "$1")"; }
 
@@ -54,6 +55,7 @@ join_cluster() { # BUILD CLUSTER HOST_BUILD
   local token
   token="$(run "$3" beijing cluster invite "$2" -o json | jq -r .token)"
   on "$2-cloud1" "$1/selvedge" cluster join "$token" --lab "$name-$2" >/dev/null
+  await knows_host_cidr "$2-cloud1" # Until then, the host cluster's pods are addresses on the Internet.
   step "$2 joined with $(label "$1")"
 }
 
