@@ -239,16 +239,29 @@ final class PathDiagnoser {
         .droppedIke()
         .forEach((flow, drop) -> {
           var ends = List.of(flow.from(), flow.to());
-          if (ends.contains(peer.unreachable().peer().address())) {
-            blocked.add(new BlockedTraffic(RequiredTraffic.RELAYED, "IKE " + flow, drop));
-          } else if (peer.ikeAddresses().isEmpty()
-              || !Collections.disjoint(ends, peer.ikeAddresses())) {
-            // If the peer initiates the tunnel, any IKE packet may be from the peer.
-            blocked.add(new BlockedTraffic(RequiredTraffic.TUNNELS, "IKE " + flow, drop));
-          }
+          var address = peer.unreachable().peer().address();
+          ikeTraffic(ends, plan.ownAddress(), address, peer.ikeAddresses())
+              .ifPresent(kind -> blocked.add(new BlockedTraffic(kind, "IKE " + flow, drop)));
         });
     blocked.removeIf(each -> each.drop().isManaged());
     return blocked;
+  }
+
+  /**
+   * Returns the kind of traffic with a peer that an IKE packet belongs to, if any. Only end-to-end
+   * tunnels use the fabric addresses {@code own} and {@code peer} for IKE.
+   */
+  static Optional<RequiredTraffic> ikeTraffic(
+      List<IpAddress> ends, @Nullable IpAddress own, IpAddress peer, List<IpAddress> ikeAddresses) {
+    if (ends.contains(peer)) {
+      return Optional.of(RequiredTraffic.RELAYED);
+    }
+    if (own != null && ends.contains(own)) {
+      return Optional.empty();
+    }
+    // If the peer initiates the tunnel, any other IKE packet may be from the peer.
+    return Optional.of(RequiredTraffic.TUNNELS)
+        .filter(_ -> ikeAddresses.isEmpty() || !Collections.disjoint(ends, ikeAddresses));
   }
 
   private static void send(List<PeerDetails> cases, IkeProber ikeProber) {
