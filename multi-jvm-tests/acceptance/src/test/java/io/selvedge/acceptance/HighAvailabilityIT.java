@@ -277,7 +277,7 @@ class HighAvailabilityIT {
               Thread::startVirtualThread);
       // The active node fails when the first standby node has been upgraded and has rejoined.
       await()
-          .atMost(TIMEOUT.multipliedBy(2))
+          .forever() // The upgrade has its own timeout.
           .pollInterval(Duration.ofMillis(500))
           .failFast(upgrade::isDone)
           .until(() -> {

@@ -104,11 +104,9 @@ public record AgentPod(
       var reason = status.at("/state/waiting/reason").asText();
       var message = "";
       if (terminated.path("exitCode").asInt() != 0) {
-        message =
-            "exited with code %d: %s"
-                .formatted(
-                    terminated.path("exitCode").asInt(),
-                    lastOutput(terminated.path("message").asText()));
+        var output = lastOutput(terminated.path("message").asText());
+        message = "exited with code " + terminated.path("exitCode").asInt();
+        message += output.isEmpty() ? "" : ": " + output;
       } else if (!Set.of("", "PodInitializing", "ContainerCreating").contains(reason)) {
         message = reason + ": " + status.at("/state/waiting/message").asText();
       }

@@ -163,7 +163,8 @@ final class RolloutNode {
     if (isRunning() && health() == NodeHealth.REVERTED) {
       return "it has returned to its previous settings";
     }
-    if (!failure().isEmpty()) {
+    // A ready pod still shows its last failure, which may be long ago.
+    if (!failure().isEmpty() && (state == State.FAILED || !isReady())) {
       return "pod %s: %s".formatted(pod.name(), failure());
     }
     if (!isRunning()) {

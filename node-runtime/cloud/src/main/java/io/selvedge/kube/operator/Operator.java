@@ -54,6 +54,7 @@ public final class Operator implements ControlLoop.Task {
   private final KubeApiConnectionConfig access;
   private final OperatorObjectCache objects;
   private final OperatorHostNode host;
+  private final RecordSyncTracker syncs = new RecordSyncTracker();
   private Backoff requeues = BACKOFF;
   private @Nullable OperatorInputs known;
   private RolloutReport reported = RolloutReport.NONE;
@@ -224,10 +225,12 @@ public final class Operator implements ControlLoop.Task {
         live,
         node -> {
           if (pollCache.isEmpty()) {
-            pollCache.add(host.pollNodes(live.nodesInRollout()));
+            var all = host.pollNodes(live.nodesInRollout());
+            syncs.update(live.pods(), name -> isCurrent(all.get(name)), Instant.now());
+            pollCache.add(all);
           }
-          var health =
-              health(node, facts.fabric().connectors().containsKey(node), pollCache.getFirst());
+          boolean connector = facts.fabric().connectors().containsKey(node);
+          var health = health(node, connector, syncs.keepsUp(node), pollCache.getFirst());
           return health == AgentRollingUpdate.NodeHealth.HEALTHY && host.isOutsideCluster(node)
               ? AgentRollingUpdate.NodeHealth.DEGRADED
               : health;
@@ -236,12 +239,16 @@ public final class Operator implements ControlLoop.Task {
         Instant.now());
   }
 
+  private static boolean isCurrent(@Nullable NodeHealth report) {
+    return report != null && report.responded() && report.current();
+  }
+
   /**
    * Classifies a node's health from the poll results. A connector without a healthy tunnel is
    * degraded, because the nodes that could blame it cannot respond.
    */
   static AgentRollingUpdate.NodeHealth health(
-      String node, boolean connector, Map<String, NodeHealth> all) {
+      String node, boolean connector, boolean keepsUp, Map<String, NodeHealth> all) {
     var report = all.get(node);
     if (report == null || !report.responded()) {
       return AgentRollingUpdate.NodeHealth.UNRESPONSIVE;
@@ -252,7 +259,7 @@ public final class Operator implements ControlLoop.Task {
     if (report.isBroken() || (connector && report.healthyTunnels() == 0 && all.size() > 1)) {
       return AgentRollingUpdate.NodeHealth.DEGRADED;
     }
-    return report.current() && report.state() == NodeHealth.State.HEALTHY
+    return (report.current() || keepsUp) && report.state() == NodeHealth.State.HEALTHY
         ? AgentRollingUpdate.NodeHealth.HEALTHY
         : AgentRollingUpdate.NodeHealth.SYNCING;
   }

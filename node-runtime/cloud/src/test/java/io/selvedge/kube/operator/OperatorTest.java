@@ -4,6 +4,7 @@ package io.selvedge.kube.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.selvedge.kube.model.AgentPod;
 import io.selvedge.kube.model.AgentRollingUpdate;
 import io.selvedge.model.Problem;
 import io.selvedge.node.diagnostics.HealthModelInputs.Trait;
@@ -11,6 +12,8 @@ import io.selvedge.node.diagnostics.NodeHealth;
 import io.selvedge.node.status.LocalNodeHealth;
 import io.selvedge.node.testing.ObservedFabric;
 import io.selvedge.paths.PathHealth;
+import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,7 +46,28 @@ class OperatorTest {
             ObservedFabric.health("it", state, healthyTunnels),
             "off",
             ObservedFabric.health("off", NodeHealth.State.OFFLINE, 0));
-    assertThat(Operator.health("it", connector, all)).isEqualTo(expected);
+    assertThat(Operator.health("it", connector, false, all)).isEqualTo(expected);
+  }
+
+  @Test
+  void toleratesABriefLagOfAPodThatHasAppliedAllRecordsBefore() {
+    var syncs = new RecordSyncTracker();
+    var start = Instant.EPOCH;
+    syncs.update(List.of(pod("old")), _ -> true, start);
+
+    syncs.update(List.of(pod("old")), _ -> false, start.plusSeconds(5));
+    assertThat(syncs.keepsUp("edge1")).isTrue();
+    syncs.update(List.of(pod("old")), _ -> false, start.plus(RecordSyncTracker.MAX_LAG));
+    assertThat(syncs.keepsUp("edge1")).isFalse();
+
+    syncs.update(List.of(pod("old")), _ -> true, start.plusSeconds(60));
+    syncs.update(List.of(pod("new")), _ -> false, start.plusSeconds(61));
+    assertThat(syncs.keepsUp("edge1")).as("a new pod must catch up first").isFalse();
+  }
+
+  private static AgentPod pod(String uid) {
+    return new AgentPod(
+        uid, uid, "edge1", "edge", "", List.of(), false, AgentPod.Phase.RUNNING, true, "", 0);
   }
 
   @Test
@@ -55,7 +79,7 @@ class OperatorTest {
             .add("edge1", "shop", Trait.EDGE, "cloud1")
             .problem("edge1", PathHealth.DEGRADED, LocalNodeHealth.withCodePrefix(fault))
             .health();
-    assertThat(Operator.health("edge1", false, health.nodesByName()))
+    assertThat(Operator.health("edge1", false, false, health.nodesByName()))
         .isEqualTo(AgentRollingUpdate.NodeHealth.REVERTED);
   }
 }
