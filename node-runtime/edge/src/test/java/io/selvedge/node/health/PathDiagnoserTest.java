@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.selvedge.driver.nft.RequiredTraffic;
 import io.selvedge.model.IpAddress;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +27,7 @@ class PathDiagnoserTest {
             List.of(IpAddress.parse(from), IpAddress.parse(to)),
             IpAddress.parse("100.99.0.1"),
             IpAddress.parse("100.99.0.2"),
-            Stream.ofNullable(ikeAddress).map(IpAddress::parse).toList());
+            ikeAddress == null ? List.of() : List.of(IpAddress.parse(ikeAddress)));
 
     assertThat(kind.orElse(null)).isEqualTo(expected);
   }
