@@ -84,10 +84,10 @@ class EnrollmentIT {
   @AfterEach
   void deleteHosts() throws IOException, InterruptedException {
     for (int i = 1; i <= HOSTS; i++) {
-      for (var pid : run("ip netns pids " + netns(i)).lines().toList()) {
-        var process = ProcessHandle.of(Long.parseLong(pid.strip()));
-        process.ifPresent(ProcessHandle::destroyForcibly);
-        process.ifPresent(ended -> ended.onExit().join());
+      var host = new Netns(netns(i));
+      // A node may restart its daemon before it is killed itself.
+      for (var pids = host.pids(); !pids.isEmpty(); pids = host.pids()) {
+        pids.forEach(pid -> ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly));
       }
       run("ip netns del " + netns(i));
     }
