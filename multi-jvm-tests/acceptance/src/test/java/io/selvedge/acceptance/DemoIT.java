@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,7 @@ class DemoIT {
       throws IOException, InterruptedException {
     try (var demo =
         ForkedDemo.start(directory, "--cut-seconds", "25", "--restart", "edge1,cloud1")) {
-      demo.assertPassesAndCleansUp(Duration.ofMinutes(4));
+      demo.assertPassesAndCleansUp();
       assertThat(demo.forked().readOutput())
           .containsPattern("encrypt with (kernel ESP|the ESP plugin)\n");
     }

@@ -23,7 +23,7 @@ class DemoVariantsIT {
   void passesAllChecksWithThreeClusters(@TempDir Path directory)
       throws IOException, InterruptedException {
     try (var demo = ForkedDemo.start(directory, "--clusters", "--cut-seconds", "15")) {
-      demo.assertPassesAndCleansUp(Duration.ofMinutes(5));
+      demo.assertPassesAndCleansUp();
     }
   }
 

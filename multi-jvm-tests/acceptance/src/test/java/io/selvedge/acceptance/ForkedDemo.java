@@ -19,6 +19,12 @@ import java.util.List;
 record ForkedDemo(ForkedSelvedge forked, Path report) implements AutoCloseable {
   private static final Path LAB = Path.of("/run/selvedge-lab/demo");
 
+  /**
+   * Ends a demo that hangs. Each step enforces its own time limit, and their sum depends on the
+   * tests that share the host.
+   */
+  private static final Duration TIMEOUT = Duration.ofMinutes(8);
+
   static ForkedDemo start(Path directory, String... options) throws IOException {
     var report = directory.resolve("report.json");
     var command = new ArrayList<>(List.of("demo", "--report", report.toString()));
@@ -27,8 +33,8 @@ record ForkedDemo(ForkedSelvedge forked, Path report) implements AutoCloseable {
     return new ForkedDemo(ForkedSelvedge.start(output, command.toArray(String[]::new)), report);
   }
 
-  void assertPassesAndCleansUp(Duration timeout) throws IOException, InterruptedException {
-    boolean exited = forked.process().waitFor(timeout);
+  void assertPassesAndCleansUp() throws IOException, InterruptedException {
+    boolean exited = forked.process().waitFor(TIMEOUT);
     System.out.print(forked.readOutput());
     assertThat(exited).as("the demo has exited").isTrue();
     var failures = forked.readOutput().lines().filter(line -> line.contains("FAILED")).toList();
