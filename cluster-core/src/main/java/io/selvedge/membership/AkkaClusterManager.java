@@ -299,8 +299,8 @@ public final class AkkaClusterManager implements AutoCloseable {
       // Queue the component's slow startup, so that a pending update of the seed nodes runs
       // first and the join is not delayed.
       onThread(() -> startComponent(current));
-    } catch (RuntimeException failed) {
-      // Retry on any startup failure, such as a port in use or missing key stores.
+    } catch (Exception failed) {
+      // Akka throws checked exceptions without declaring them, such as that of a timeout.
       failure.retrying("failed to start the Akka actor system", failed);
       startLater();
     }
@@ -336,7 +336,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     try {
       component.startOn(current.system());
       failure.clear();
-    } catch (RuntimeException failed) {
+    } catch (Exception failed) {
       failure.occurred("failed to start a component of the Akka cluster", failed);
       terminate();
     }

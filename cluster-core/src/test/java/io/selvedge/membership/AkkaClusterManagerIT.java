@@ -95,6 +95,21 @@ class AkkaClusterManagerIT {
   }
 
   @Test
+  void retriesStartThatTimesOut() throws Exception {
+    var tooSlow =
+        new AkkaClusterComponent() {
+          @Override
+          public Config settings() {
+            return ConfigFactory.parseString("akka.remote.artery.bind.bind-timeout = 1ns");
+          }
+        };
+
+    nodes.start(nodes.edge(EDGE1), tooSlow);
+
+    log.await("failed to start the Akka actor system", 3);
+  }
+
+  @Test
   void twoClustersOfOneSiteMerge() throws Exception {
     var edge1 = edge(EDGE1, List.of(EDGE1));
     var edge2 = edge(EDGE2, List.of(EDGE2));
