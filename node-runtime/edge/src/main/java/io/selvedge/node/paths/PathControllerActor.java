@@ -73,6 +73,9 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
   /** Requests a reconciliation. */
   private record Reconcile() implements Command {}
 
+  /** Runs one reconciliation for all messages that precede it in the mailbox. */
+  private record RunReconcile() implements Command {}
+
   private record Tick() implements Command {}
 
   private final ActorRef<Command> self;
@@ -85,6 +88,8 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
   private final boolean connector;
   private final TunnelPollingThrottle throttle = new TunnelPollingThrottle();
   private boolean postponed;
+  private boolean runQueued;
+  private boolean runEndsTick;
 
   /**
    * Whether a reconciliation request is already queued, so that a burst of events causes only one
@@ -144,6 +149,7 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
               return this;
             })
         .onMessage(Reconcile.class, _ -> onReconcile())
+        .onMessage(RunReconcile.class, _ -> onRunReconcile())
         .onMessage(RecheckRoutes.class, _ -> onRecheck())
         .onMessage(ProbeDirectPath.class, this::onRecheck)
         .onMessage(SetPathMtu.class, this::onSetPathMtu)
@@ -225,14 +231,33 @@ public final class PathControllerActor extends AbstractBehavior<PathControllerAc
         || pending.get()
         || throttle.isSafetyCheckDue(now)
         || (throttle.isRoutineDue(now) && (!quiet || relay.needsPolling()))) {
-      reconcileIfDue();
+      runEndsTick = true;
+      return reconcile();
     }
     ticker.endTick(controller.isIdle());
     return this;
   }
 
+  /**
+   * Reconciles after the messages that are already queued. If each of them did so itself, an
+   * overloaded host would fall ever further behind, and act on outdated plans and probes.
+   */
   private Behavior<Command> reconcile() {
+    if (!runQueued) {
+      runQueued = true;
+      self.tell(new RunReconcile());
+    }
+    return this;
+  }
+
+  private Behavior<Command> onRunReconcile() {
+    runQueued = false;
     reconcileIfDue();
+    if (runEndsTick) {
+      runEndsTick = false;
+      ticker.endTick(controller.isIdle());
+      return this;
+    }
     return wakeUnlessIdle();
   }
 

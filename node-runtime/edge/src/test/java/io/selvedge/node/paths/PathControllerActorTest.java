@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -196,11 +197,54 @@ class PathControllerActorTest {
     }
   }
 
+  @Test
+  void reconcilesOnceForAllMessagesThatQueuedUpDuringStall() {
+    establishDirectPath();
+    kit.stop(actor);
+    var manual = ActorTestKit.create(ManualTime.config());
+    var stall = new ReentrantLock();
+    try {
+      startNewActor(manual, () -> {
+        stall.lock();
+        stall.unlock();
+        return 0;
+      });
+      pollsIn(manual, 2);
+      inputs.clear();
+
+      stall.lock();
+      for (int i = 0; i < 20; i++) {
+        ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
+        actor.tell(new PathControllerActor.RecheckRoutes());
+        actor.tell(new PathControllerActor.SetPathMtu(fabric.address(2), 1_300 + i));
+      }
+      stall.unlock();
+      awaitQueuedMessages();
+
+      // The first message may have queued its reconciliation before the others arrived.
+      assertThat(polls()).isBetween(1L, 2L);
+    } finally {
+      manual.shutdownTestKit();
+    }
+  }
+
   /** Advances the actor's timers, and returns how often the actor has listed the SAs. */
   private long pollsIn(ActorTestKit manual, int seconds) {
     inputs.clear();
     for (int i = 0; i < seconds; i++) {
       ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
+      awaitQueuedMessages();
+    }
+    return polls();
+  }
+
+  private long polls() {
+    return inputs.stream().filter(NodeAgentInputEvent.PathsObserved.class::isInstance).count();
+  }
+
+  /** Waits for the actor's queued messages, and then for those that it has sent to itself. */
+  private void awaitQueuedMessages() {
+    for (int round = 0; round < 2; round++) {
       recheckedAddresses.clear();
       actor.tell(new PathControllerActor.ProbeDirectPath(SmallFabric.subject(2)));
       await()
@@ -208,7 +252,6 @@ class PathControllerActorTest {
           .pollInterval(Duration.ofMillis(1))
           .until(() -> !recheckedAddresses.isEmpty());
     }
-    return inputs.stream().filter(NodeAgentInputEvent.PathsObserved.class::isInstance).count();
   }
 
   private void startNewActor(ActorTestKit system, LongSupplier millis) {
