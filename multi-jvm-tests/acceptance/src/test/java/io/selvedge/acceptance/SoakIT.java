@@ -35,10 +35,10 @@ class SoakIT {
             "--lab=" + LAB,
             "--output-dir=" + directory);
     try {
-      Await.require(
+      Await.until(
           Duration.ofMinutes(10),
-          "the soak did not start",
-          () -> soak.readOutput().contains("running 1 round"));
+          () -> !soak.process().isAlive() || soak.readOutput().contains("running 1 round"));
+      assertThat(soak.readOutput()).contains("running 1 round");
       var lab = session.open();
       lab.netns("box-plant").runOrThrow("bash", "-c", "echo >/dev/udp/10.244.1.200/9");
       lab.netns("cloud1")
