@@ -116,7 +116,8 @@ record TunnelPlanner(
                 PathType.DIRECT,
                 through(choice.trial(), narrow),
                 List.of(),
-                new PlanEntryExplanation("tests " + choice.trial(), List.of()),
+                new PlanEntryExplanation(
+                    "tests %s of %s".formatted(choice.trial(), there.payload().name()), List.of()),
                 Relayed.NONE);
       }
       connection = through(current, connection);
