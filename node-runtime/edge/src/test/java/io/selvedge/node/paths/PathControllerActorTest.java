@@ -36,9 +36,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -202,23 +202,25 @@ class PathControllerActorTest {
     establishDirectPath();
     kit.stop(actor);
     var manual = ActorTestKit.create(ManualTime.config());
-    var stall = new ReentrantLock();
+    var stall = new Semaphore(1);
     try {
-      startNewActor(manual, () -> {
-        stall.lock();
-        stall.unlock();
-        return 0;
-      });
+      startNewActor(
+          manual,
+          () -> {
+            stall.acquireUninterruptibly();
+            stall.release();
+            return 0;
+          });
       pollsIn(manual, 2);
       inputs.clear();
 
-      stall.lock();
+      stall.acquireUninterruptibly();
       for (int i = 0; i < 20; i++) {
         ManualTime.get(manual.system()).timePasses(Duration.ofSeconds(1));
         actor.tell(new PathControllerActor.RecheckRoutes());
         actor.tell(new PathControllerActor.SetPathMtu(fabric.address(2), 1_300 + i));
       }
-      stall.unlock();
+      stall.release();
       awaitQueuedMessages();
 
       // The first message may have queued its reconciliation before the others arrived.
