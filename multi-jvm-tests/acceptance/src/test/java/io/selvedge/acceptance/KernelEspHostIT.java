@@ -69,10 +69,10 @@ class KernelEspHostIT {
   void acceptsReorderedPacketsAndDropsDuplicates() {
     long before = replayDrops();
     try {
-      assertThat(pingOver("delay=1s reorder=25%")).contains(" 400 received");
+      assertThat(pingOver("delay=1s reorder=25%")).contains("400/400/0%");
       assertThat(replayDrops()).isEqualTo(before);
 
-      assertThat(pingOver("duplicate=25%")).contains(" 400 received").doesNotContain("duplicates");
+      assertThat(pingOver("duplicate=25%")).contains("400/400/0%").doesNotContain("duplicate");
       assertThat(replayDrops()).isGreaterThan(before);
     } finally {
       lab.fabric().lab().links().shape("plant", LinkProfile.NONE);
@@ -83,7 +83,7 @@ class KernelEspHostIT {
     var fabric = lab.fabric();
     fabric.lab().links().shape("plant", LinkProfile.parse(profile));
     var pod = fabric.lab().podAddress("edge1-a");
-    return fabric.lab().netns("edge2-a").run("ping", "-q", "-c400", "-i0.01", pod).out();
+    return fabric.lab().netns("edge2-a").run("fping", "-qc400", "-p10", "-t5000", pod).err();
   }
 
   private static long replayDrops() {

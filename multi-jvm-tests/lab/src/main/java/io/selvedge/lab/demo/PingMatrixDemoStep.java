@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  */
 record PingMatrixDemoStep() implements DemoStep {
   private static final int PINGS = 3;
-  private static final Pattern RECEIVED = Pattern.compile(", (\\d+) received");
+  private static final Pattern RECEIVED = Pattern.compile("%loss = \\d+/(\\d+)/");
 
   @Override
   public String name() {
@@ -92,8 +92,8 @@ record PingMatrixDemoStep() implements DemoStep {
   private static int ping(Lab lab, LabTopology.Pod from, LabTopology.Pod to) {
     var address = lab.podAddress(to.name());
     var pod = lab.netns(from.name());
-    var result = pod.run("ping", "-n", "-q", "-c", "" + PINGS, "-i", "0.2", "-W", "1", address);
-    var found = RECEIVED.matcher(result.out());
+    var result = pod.run("fping", "-qc" + PINGS, "-p200", "-t2000", address);
+    var found = RECEIVED.matcher(result.err());
     return found.find() ? Integer.parseInt(found.group(1)) : 0;
   }
 }
