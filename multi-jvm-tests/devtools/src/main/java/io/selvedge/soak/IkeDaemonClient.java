@@ -9,6 +9,7 @@ import io.selvedge.lab.Lab;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,8 @@ record IkeDaemonClient(Path directory) {
           .sorted()
           .map(IkeDaemonClient::new)
           .toList();
+    } catch (NoSuchFileException reinstalling) {
+      return List.of();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
