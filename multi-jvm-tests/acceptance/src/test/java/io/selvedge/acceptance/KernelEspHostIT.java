@@ -67,6 +67,8 @@ class KernelEspHostIT {
   /** About 100 packets overtake each other, which exceeds strongSwan's default replay window. */
   @Test
   void acceptsReorderedPacketsAndDropsDuplicates() {
+    // If a ping starts with a batch of requests, conntrack drops all but the first (insert_failed).
+    lab.host().shell("sysctl net.core.gro_normal_batch=1");
     long before = replayDrops();
     try {
       assertThat(pingOver("delay=1s reorder=25%")).contains("400/400/0%");
