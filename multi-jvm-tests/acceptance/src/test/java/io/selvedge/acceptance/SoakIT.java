@@ -72,6 +72,8 @@ class SoakIT {
         .contains("The TCP connection from edge5-a to edge7-a broke")
         .doesNotContain("ended early", "failed to measure", "UDP on a LAN")
         .doesNotContain("did not reach the DNS name", "not a backend");
+    assertThat(Files.readString(directory.resolve("evidence.log")))
+        .contains("# UDP directly through NAT: edge5-a lost", "table inet selvedge");
     assertThat(Files.readString(directory.resolve("report.html")))
         .contains("FAILED", " 1 clear-text packets")
         .contains("<svg", "IKE daemons: threads", "Disk use");

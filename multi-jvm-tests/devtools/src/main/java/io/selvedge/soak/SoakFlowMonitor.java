@@ -53,6 +53,9 @@ final class SoakFlowMonitor implements AutoCloseable {
   /** The longest delay between two retransmissions of TCP, plus the time for a path to recover. */
   private static final Duration LAST_ECHO_TIMEOUT = Duration.ofSeconds(150);
 
+  private static final String KERNEL_STATE =
+      "ss -tuanpie; nstat -as; conntrack -S; conntrack -L; nft list ruleset";
+
   /** Makes a connection to a Service fail if its SYN is lost. */
   private static final String DROP_REPEATED_SYN =
       """
@@ -149,6 +152,8 @@ final class SoakFlowMonitor implements AutoCloseable {
                       .formatted(name, client, time, failed.getMessage());
               if (at - lastLoss.getAndSet(at) > TIMEOUT_MILLIS) {
                 log.violation(text);
+                var node = lab.netns(lab.topology().pod(client).node());
+                log.evidence(text, node.run("sh", "-c", KERNEL_STATE).out());
               } else {
                 log.detail(text);
               }

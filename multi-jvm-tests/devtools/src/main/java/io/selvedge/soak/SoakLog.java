@@ -41,6 +41,7 @@ final class SoakLog {
     this.directory = directory;
     this.progress = progress;
     Files.writeString(directory.resolve("events.log"), "");
+    Files.writeString(directory.resolve("evidence.log"), "");
     Files.writeString(
         directory.resolve("samples.tsv"), "seconds\tmetric\tseries\tprocess\tvalue\n");
   }
@@ -66,6 +67,11 @@ final class SoakLog {
     if (violations.size() <= MAX_PRINTED_VIOLATIONS) {
       progress.print("VIOLATION: " + text);
     }
+  }
+
+  /** Appends the state of a node at the time of a violation to {@code evidence.log}. */
+  synchronized void evidence(String violation, String state) {
+    append("evidence.log", "# %s\n%s\n".formatted(violation, state));
   }
 
   synchronized void add(Sample sample) {
