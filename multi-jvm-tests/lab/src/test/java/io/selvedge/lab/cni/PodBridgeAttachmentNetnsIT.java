@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -160,6 +161,25 @@ class PodBridgeAttachmentNetnsIT {
 
     assertThat(next).hasSize(2).doesNotContainAnyElementsOf(released);
     assertThat(directory.resolve("ipam/selvedge/10.244.1.2")).doesNotExist();
+  }
+
+  @Test
+  void continuesTheRoundRobinAfterAPodRegainsItsAddresses() throws IOException {
+    var chain = install(true);
+    var regained = chain.add(sandbox("web", one)).addresses();
+    var released = chain.add(sandbox("db", two)).addresses();
+    chain.del(sandbox("web", one));
+    chain.del(sandbox("db", two));
+    try (var history = Files.newDirectoryStream(directory.resolve("ipam/selvedge.released"))) {
+      for (var file : history) {
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+      }
+    }
+
+    assertThat(chain.add(sandbox("web", one)).addresses()).isEqualTo(regained);
+    assertThat(chain.add(sandbox("cache", two)).addresses())
+        .hasSize(2)
+        .doesNotContainAnyElementsOf(released);
   }
 
   private CniChain install(boolean scripts) throws IOException {
